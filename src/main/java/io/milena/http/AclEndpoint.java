@@ -12,7 +12,6 @@ import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.message.DescribeAclsRequestData;
 import org.apache.kafka.common.message.DescribeAclsResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
-import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.Resource;
 import org.apache.kafka.common.resource.ResourceType;
@@ -50,9 +49,7 @@ final class AclEndpoint {
         .apis()
         .call(ApiKeys.DESCRIBE_ACLS, rulesOf(type, name), DescribeAclsResponseData.class)
         .thenApply(rules -> {
-          if (rules.errorCode() != Errors.NONE.code()) {
-            throw HttpFailure.of(Errors.forCode(rules.errorCode()), rules.errorMessage());
-          }
+          HttpFailure.check(rules.errorCode(), rules.errorMessage());
           Explanation explanation =
               Explanation.of(
                   node.authorizer()

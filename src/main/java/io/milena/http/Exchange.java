@@ -142,7 +142,8 @@ public final class Exchange {
         .orElse(otherwise);
   }
 
-  static long number(String name, String value, long least, long most) {
+  /** The value of a parameter as a whole number; refused with 400 outside of these bounds. */
+  public static long number(String name, String value, long least, long most) {
     try {
       long number = Long.parseLong(value);
       if (number >= least && number <= most) {

@@ -3,6 +3,7 @@ package io.milena.http;
 import io.milena.notation.InputException;
 import io.milena.notation.Utf8;
 import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A request that is answered with an error, in the shape that the REST Proxy APIs have: {@code
@@ -48,6 +49,14 @@ public final class HttpFailure extends RuntimeException {
   /** Kafka's error, with its own message where there is none that says more. */
   public static HttpFailure of(Errors error) {
     return of(error, error.message());
+  }
+
+  /** Throws the error in an answer of a Kafka API, if it has one. */
+  public static void check(short errorCode, @Nullable String message) {
+    Errors error = Errors.forCode(errorCode);
+    if (error != Errors.NONE) {
+      throw message == null || message.isEmpty() ? of(error) : of(error, message);
+    }
   }
 
   public int status() {

@@ -18,12 +18,15 @@ import akka.util.ByteString;
 import io.milena.http.group.GroupMembers;
 import io.milena.http.group.Groups;
 import io.milena.http.login.HttpLogins;
+import io.milena.http.login.UserEndpoints;
 import io.milena.http.metrics.NodeMetrics;
 import io.milena.http.peer.HttpAddresses;
 import io.milena.http.produce.ProduceSocket;
 import io.milena.http.produce.RecordProducer;
 import io.milena.http.produce.Topics;
 import io.milena.http.produce.Transactions;
+import io.milena.http.records.RecordEndpoints;
+import io.milena.http.rest.AclsV3;
 import io.milena.http.rest.ClusterV3;
 import io.milena.http.rest.ConfigsV3;
 import io.milena.http.rest.ConsumersV2;
@@ -123,9 +126,13 @@ public final class HttpPort {
     List<Endpoint> whenReady =
         new ArrayList<>(new SegmentEndpoints(partitions, node.clock()).endpoints());
     whenReady.addAll(streams.endpoints());
+    whenReady.addAll(new RecordEndpoints(node, feeds, bodies, producer).endpoints());
     whenReady.addAll(new ProduceSocket(topics, producer, materializer).endpoints());
     whenReady.addAll(new Transactions(node, apis, bodies, topics, producer).endpoints());
     whenReady.addAll(new AclEndpoint(node).endpoints());
+    whenReady.addAll(new UserEndpoints(node, bodies).endpoints());
+    // Unlike the REST Proxy: with a misspelt filter it would delete the ACLs of everybody.
+    whenReady.addAll(new AclsV3(node, bodies).endpoints());
     // Not the resources of the REST Proxy, below: it lets unknown parameters pass.
     whenReady.replaceAll(QueryParameters::checked);
     whenReady.addAll(new ClusterEndpoint(node).endpoints());

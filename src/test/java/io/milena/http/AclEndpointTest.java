@@ -45,6 +45,51 @@ class AclEndpointTest {
   }
 
   @Test
+  void usersAndRulesThatAreMadeByHttpHoldUntilTheyAreDeleted() throws Exception {
+    try (TestNode node = start("User:ANONYMOUS");
+        HttpClients http = new HttpClients(node.http())) {
+      String json = "application/json";
+      assertThat(http.send("PUT", "/users/ana", json, "{}").statusCode()).isEqualTo(400);
+      http.send("PUT", "/users/ana", json, "{\"password\": \"sécret\"}");
+      assertThat(http.get("/users").body())
+          .contains("[{\"name\":\"ana\",\"mechanisms\":[\"SCRAM-SHA-256\",\"SCRAM-SHA-512\"]}]");
+      var byAna = HttpClients.as("ana", "sécret", http.request("/users"));
+      assertThat(http.bytes(byAna).statusCode()).isEqualTo(403);
+
+      String acls =
+          "/v3/clusters/%s/acls"
+              .formatted(
+                  Answers.JSON
+                      .readTree(http.get("/v3/clusters").body())
+                      .at("/data/0/cluster_id")
+                      .asText());
+      String rule =
+          """
+          {"resource_type": "CLUSTER", "resource_name": "kafka-cluster", "pattern_type": "LITERAL",
+           "principal": "User:ana", "host": "*", "operation": "DESCRIBE", "permission": "ALLOW"}
+          """;
+      assertThat(http.send("POST", acls, json, rule.replace("LITERAL", "ANY")).statusCode())
+          .isEqualTo(400);
+      http.send("POST", acls, json, rule.replace("ana", "bo"));
+      String self =
+          http.send("POST", acls, json, rule).headers().firstValue("Location").orElseThrow();
+      assertThat(http.bytes(byAna).statusCode()).isEqualTo(200);
+      assertThat(http.get(acls + "?principal=User:ana").body())
+          .contains(self)
+          .doesNotContain("User:bo");
+
+      String one = self.substring(node.http().length());
+      assertThat(http.send("DELETE", acls, json, "").statusCode()).isEqualTo(400);
+      assertThat(http.send("DELETE", one.replace("principal", "user"), json, "").statusCode())
+          .isEqualTo(400);
+      assertThat(http.send("DELETE", one, json, "").body()).contains("User:ana");
+      assertThat(http.get(acls).body()).contains("User:bo").doesNotContain("User:ana");
+      assertThat(http.send("DELETE", "/users/ana", json, "").statusCode()).isEqualTo(204);
+      assertThat(http.send("DELETE", "/users/ana", json, "").statusCode()).isEqualTo(404);
+    }
+  }
+
+  @Test
   void whoMayNotSeeTheRulesIsToldNothing() throws Exception {
     try (TestNode node = start("User:root");
         HttpClients http = new HttpClients(node.http())) {

@@ -59,6 +59,9 @@ class HttpRightsTest {
       GET /metrics                                            | | | DESCRIBE CLUSTER
       GET /cluster                                            | | | DESCRIBE CLUSTER
       GET /acls/explain                                       | user=ana&operation=Read&resource=topic&name=x | | DESCRIBE CLUSTER
+      GET /users                                              | | | DESCRIBE CLUSTER
+      PUT /users/{name}                                       | | {"password": "secret"} | ALTER CLUSTER
+      DELETE /users/{name}                                    | | | ALTER CLUSTER
       GET /log/{topic}/{partition}/segments                   | | | READ TOPIC
       GET /log/{topic}/{partition}/segments/{file}            | | | READ TOPIC
       GET /log/{topic}/{partition}/batches                    | | | READ TOPIC
@@ -66,6 +69,8 @@ class HttpRightsTest {
       GET /stream                                             | topics=guard*&follow=false&from=earliest | | READ TOPIC -> NOTHING
       GET /stream                                             | topics=guarded&follow=false&group=watchers | | READ TOPIC, READ GROUP
       GET /stream                                             | topics=guarded&follow=false&group=watchers&share=false&from=committed | | READ TOPIC, DESCRIBE GROUP
+      GET /records                                            | topic=guarded | | READ TOPIC
+      POST /records:resend                                    | | {"topic": "guarded", "records": [{"partition": 0, "offset": 0}], "to": "same"} | READ TOPIC, WRITE TOPIC
       GET /produce                                            | topic=guarded | | WRITE TOPIC
       POST /transactions                                      | | {"records": [{"topic": "guarded", "value": 1}]} | WRITE TOPIC
       POST /transactions                                      | | {"records": [{"topic": "free", "value": 1}], "group": "watchers", "position": "guarded:0=1"} | READ TOPIC, READ GROUP
@@ -115,8 +120,8 @@ class HttpRightsTest {
       PATCH /v3/clusters/{cluster_id}/topics/{topic_name}     | | {"partitions_count": 1} | ALTER TOPIC
       DELETE /v3/clusters/{cluster_id}/topics/{topic_name}    | | | DELETE TOPIC
       GET /v3/clusters/{cluster_id}/acls                      | | | DESCRIBE CLUSTER
-      POST /v3/clusters/{cluster_id}/acls                     | | {} | ALTER CLUSTER
-      DELETE /v3/clusters/{cluster_id}/acls                   | | | ALTER CLUSTER
+      POST /v3/clusters/{cluster_id}/acls                     | | {"resource_type": "TOPIC", "resource_name": "x", "pattern_type": "LITERAL", "principal": "User:x", "host": "*", "operation": "READ", "permission": "ALLOW"} | ALTER CLUSTER
+      DELETE /v3/clusters/{cluster_id}/acls                   | resource_type=ANY&pattern_type=ANY&operation=ANY&permission=DENY | | ALTER CLUSTER
       GET /v3/clusters/{cluster_id}/topics/{topic_name}/partitions | | | DESCRIBE TOPIC
       GET /v3/clusters/{cluster_id}/topics/{topic_name}/partitions/{partition_id} | | | DESCRIBE TOPIC
       GET /v3/clusters/{cluster_id}/topics/{topic_name}/partitions/{partition_id}/offset | | | DESCRIBE TOPIC

@@ -13,7 +13,6 @@ import io.milena.http.KafkaApis;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.TopicImage;
-import io.milena.security.Authorizer;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -62,20 +61,7 @@ public final class ClusterV3 {
             TOPIC,
             exchange -> Answers.now(Answers.json(200, topic(in(exchange), named(exchange))))),
         new Endpoint("PATCH", TOPIC, this::grow),
-        new Endpoint("DELETE", TOPIC, this::delete),
-        new Endpoint("GET", CLUSTER + "/acls", exchange -> noAcls(exchange, AclOperation.DESCRIBE)),
-        new Endpoint("POST", CLUSTER + "/acls", exchange -> noAcls(exchange, AclOperation.ALTER)),
-        new Endpoint(
-            "DELETE", CLUSTER + "/acls", exchange -> noAcls(exchange, AclOperation.ALTER)));
-  }
-
-  /** Without an authorizer as the REST Proxy in front of such brokers. */
-  private CompletionStage<HttpResponse> noAcls(Exchange exchange, AclOperation needed) {
-    exchange.client().requireOnCluster(needed);
-    throw node.authorizer().equals(Authorizer.NONE)
-        ? HttpFailure.of(Errors.SECURITY_DISABLED, "No Authorizer is configured: there are no ACLs")
-        : new HttpFailure(
-            501, 501, "ACLs are not served here: use bin/milena acls, or kafka-acls.sh");
+        new Endpoint("DELETE", TOPIC, this::delete));
   }
 
   private ResourcesV3 in(Exchange exchange) {

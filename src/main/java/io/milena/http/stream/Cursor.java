@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Cursor {
 
-  private static final int READ_BYTES = 64 * 1024;
+  /** Of one stretch, about. */
+  public static final int READ_BYTES = 64 * 1024;
 
   private final Feed feed;
   private final boolean committedOnly;

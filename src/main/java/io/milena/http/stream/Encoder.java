@@ -1,9 +1,9 @@
 package io.milena.http.stream;
 
 import io.milena.http.HttpFailure;
+import io.milena.http.view.ShownRecord;
 import java.util.function.Supplier;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,7 +25,7 @@ interface Encoder<T> {
    *
    * @param position the reader's position after it, if it is wanted
    */
-  void add(TopicPartition partition, Record record, Supplier<String> position);
+  void add(TopicPartition partition, ShownRecord record, Supplier<String> position);
 
   /** Bytes that were added since the last {@link #take}. */
   int sizeBytes();

@@ -38,4 +38,20 @@ public final class Feeds {
         ? null
         : find(topic, partition.partition());
   }
+
+  /**
+   * A partition that can be read up to an offset at once, without being watched: at its leader
+   * where this node's replica lags behind.
+   *
+   * @param end exclusive; the leader has said that such readers may see all before it
+   */
+  public Feed reaching(TopicImage topic, int partition, long end, boolean committedOnly) {
+    Feed feed = find(topic, partition);
+    if (feed.end(committedOnly) >= end) {
+      return feed;
+    }
+    RemoteFeed leader = remote.of(topic.id(), feed.partition());
+    leader.learn(end, committedOnly ? end : Feed.UNKNOWN);
+    return leader;
+  }
 }

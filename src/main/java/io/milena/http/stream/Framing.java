@@ -1,5 +1,6 @@
 package io.milena.http.stream;
 
+import io.milena.http.view.RecordJson;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;

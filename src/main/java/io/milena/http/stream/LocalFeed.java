@@ -62,7 +62,8 @@ record LocalFeed(Replica replica, ViewHub hub) implements Feed {
     }
     long from = Math.max(offset, log.logStartOffset());
     if (from >= bound) {
-      return null;
+      // Retention may have taken all that the reader had before it.
+      return from > offset ? new Stretch(from, from, List.of(), List.of()) : null;
     }
     FileRegion region;
     try {

@@ -5,12 +5,13 @@ import akka.http.javadsl.model.ws.TextMessage;
 import io.milena.http.HttpFailure;
 import io.milena.http.transport.ClosingFrame;
 import io.milena.http.transport.HttpSocket;
+import io.milena.http.view.RecordJson;
+import io.milena.http.view.ShownRecord;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,7 +41,7 @@ final class MessageEncoder implements Encoder<List<Message>> {
   }
 
   @Override
-  public void add(TopicPartition partition, Record record, Supplier<String> position) {
+  public void add(TopicPartition partition, ShownRecord record, Supplier<String> position) {
     add(json.write(partition, record, position));
   }
 

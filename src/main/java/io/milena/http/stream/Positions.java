@@ -30,7 +30,7 @@ public final class Positions {
   /** Of a topic's id: enough to tell it from those before it, as every event has them. */
   private static final int ID_LENGTH = 4;
 
-  private static final int PARTITION_NOT_FOUND = 40402;
+  static final int PARTITION_NOT_FOUND = 40402;
 
   private Positions() {}
 
@@ -39,11 +39,11 @@ public final class Positions {
       Comparator.comparing(TopicPartition::topic).thenComparingInt(TopicPartition::partition);
 
   /** Such a text in the making; partitions are added in {@link #ORDER}. */
-  static final class Text {
+  public static final class Text {
     private final StringBuilder text = new StringBuilder();
     private String topic = "";
 
-    void add(TopicPartition partition, Uuid topicId, long next) {
+    public void add(TopicPartition partition, Uuid topicId, long next) {
       if (partition.topic().equals(topic)) {
         text.append(',');
       } else {
@@ -74,7 +74,7 @@ public final class Positions {
    *     earlier topic of the same name
    * @throws HttpFailure 400 for what is none
    */
-  static Map<TopicPartition, Long> parse(
+  public static Map<TopicPartition, Long> parse(
       String text, Function<String, @Nullable TopicImage> topics) {
     return parse(text, topics, false);
   }

@@ -10,6 +10,7 @@ import akka.stream.stage.GraphStageLogic;
 import akka.stream.stage.TimerGraphStageLogic;
 import io.milena.http.HttpFailure;
 import io.milena.http.group.Groups;
+import io.milena.http.view.ShownRecord;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.PartitionImage;
 import io.milena.metadata.image.TopicImage;
@@ -44,8 +45,8 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
   private static final Logger LOG = LoggerFactory.getLogger(RecordSource.class);
   private static final int CHUNK_BYTES = 64 * 1024;
 
-  /** After so many records that nobody wants, others get their turn. */
-  private static final int REJECTED_MAX = 10_000;
+  /** After so many bytes of records that nobody wants, others get their turn. */
+  private static final int REJECTED_BYTES_MAX = 256 * 1024;
 
   private static final Duration KEEP_ALIVE = Duration.ofSeconds(15);
   private static final Object KEEP_ALIVE_TIMER = "keep-alive";
@@ -301,7 +302,9 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
       for (TopicImage topic : plan.topicsIn(image)) {
         for (PartitionImage partition : topic.partitions()) {
           TopicPartition key = new TopicPartition(topic.name(), partition.partition());
-          if (shared == null || shared.assignment().containsKey(key)) {
+          if (shared == null
+              ? plan.query().reads(key.partition())
+              : shared.assignment().containsKey(key)) {
             wanted.put(key, context.feeds().find(topic, partition.partition()));
           }
         }
@@ -368,7 +371,7 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
      * @param end offset to end at
      */
     private Reading read(Feed feed, long first, long end) {
-      Reading reading = new Reading(feed, first, plan.committedOnly(), end, ready, wake);
+      Reading reading = new Reading(feed, first, plan.query().committedOnly(), end, ready, wake);
       feed.watch(reading);
       reading.run();
       return reading;
@@ -381,7 +384,7 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
         encoder.begin(this::position);
       }
       try {
-        int rejected = 0;
+        long rejectedBytes = 0;
         while (left > 0 && encoder.sizeBytes() < CHUNK_BYTES) {
           if (current == null && !takeNext()) {
             break;
@@ -390,13 +393,12 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
           Record record = reading == null ? null : reading.cursor.poll();
           if (reading == null || record == null || record.offset() >= reading.end) {
             putBack();
-          } else if (plan.filter().accepts(record)) {
-            left--;
-            context.records().increment();
-            encoder.add(reading.cursor.partition(), record, this::position);
-          } else if (++rejected == REJECTED_MAX) {
-            signal();
-            break;
+          } else if (!offer(reading.cursor.partition(), record)) {
+            rejectedBytes += record.sizeInBytes();
+            if (rejectedBytes >= REJECTED_BYTES_MAX) {
+              signal();
+              break;
+            }
           }
         }
       } catch (IOException | KafkaException failure) {
@@ -418,6 +420,18 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
         isComplete = true;
         complete(out);
       }
+    }
+
+    /** Adds a record to what is sent; false where the reader does not want it. */
+    private boolean offer(TopicPartition partition, Record record) {
+      ShownRecord shown = plan.decoding().show(partition.topic(), record);
+      if (!plan.query().filter().accepts(shown)) {
+        return false;
+      }
+      left--;
+      context.records().increment();
+      encoder.add(partition, shown, this::position);
+      return true;
     }
 
     /** The next partition that has something; false when none has. */

@@ -23,6 +23,7 @@ import io.milena.http.HttpFailure;
 import io.milena.http.HttpNode;
 import io.milena.http.group.GroupMembers;
 import io.milena.http.transport.HttpSocket;
+import io.milena.http.view.RecordJson;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -75,17 +76,12 @@ public final class StreamEndpoints {
   }
 
   private HttpResponse stream(Exchange exchange, StreamPlan plan) {
-    RecordJson.Values values =
-        switch (exchange.query("value").orElse("text")) {
-          case "text" -> RecordJson.Values.TEXT;
-          case "json" -> RecordJson.Values.JSON;
-          default -> throw HttpFailure.badRequest("value is text or json");
-        };
+
     boolean positions = exchange.queryFlag("positions", false);
     Optional<WebSocketUpgrade> upgrade =
         exchange.request().getAttribute(AttributeKeys.webSocketUpgrade);
     if (upgrade.isPresent()) {
-      RecordJson json = new RecordJson(values, positions);
+      RecordJson json = RecordJson.of(exchange, positions);
       HttpSocket socket = exchange.socket();
       Source<Message, NotUsed> messages =
           Source.fromGraph(
@@ -95,7 +91,7 @@ public final class StreamEndpoints {
     }
     Framing framing = framing(exchange);
     // An event has its position as its id.
-    RecordJson json = new RecordJson(values, positions && framing == Framing.NDJSON);
+    RecordJson json = RecordJson.of(exchange, positions && framing == Framing.NDJSON);
     if (plan.follow()) {
       exchange.socket().endless();
     }

@@ -1,6 +1,7 @@
 package io.milena.http.stream;
 
 import io.milena.http.KafkaApis;
+import io.milena.http.view.Decoding;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.TopicImage;
 import java.util.List;
@@ -20,8 +21,8 @@ import org.apache.kafka.common.Uuid;
  *     comes later begins with its first record
  * @param ends where every partition ends that there is when the stream begins, unless it follows;
  *     of one that comes later nothing is read then
- * @param filter which records
- * @param committedOnly leave out what was aborted, and wait for what is undecided
+ * @param query which partitions and records
+ * @param decoding how they are shown
  * @param limit end after so many records
  * @param group whose partitions it shares, and commits for; empty for none
  * @param sessionTimeoutMs after which the group gives its share to others when its node is gone
@@ -34,8 +35,8 @@ record StreamPlan(
     Map<String, Uuid> topicIds,
     Map<TopicPartition, Long> begin,
     Map<TopicPartition, Long> ends,
-    RecordFilter filter,
-    boolean committedOnly,
+    ReadQuery query,
+    Decoding decoding,
     OptionalLong limit,
     String group,
     int sessionTimeoutMs,

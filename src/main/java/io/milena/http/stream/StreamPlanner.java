@@ -5,6 +5,7 @@ import io.milena.http.HttpFailure;
 import io.milena.http.PartitionOffsets;
 import io.milena.http.group.GroupMember;
 import io.milena.http.group.Groups;
+import io.milena.http.view.Decoding;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.TopicImage;
 import io.milena.notation.StartOffset;
@@ -80,24 +81,18 @@ final class StreamPlanner {
     if (!group.isEmpty()) {
       exchange.client().require(AclOperation.READ, ResourceType.GROUP, group);
     }
-    boolean committedOnly =
-        switch (exchange.query("isolation").orElse("read_uncommitted")) {
-          case "read_committed" -> true;
-          case "read_uncommitted" -> false;
-          default ->
-              throw HttpFailure.badRequest("isolation is read_committed or read_uncommitted");
-        };
-    // A browser that comes again sends where it was; so that wins over where it once began.
-    String place =
-        exchange
-            .header("Last-Event-ID")
-            .filter(id -> !id.isEmpty())
-            // Where EventSource is a library's.
-            .or(() -> exchange.query("lastEventId").filter(id -> !id.isEmpty()))
-            .or(() -> exchange.query("position"))
-            .orElse("");
-    boolean resumes = !place.isEmpty();
-    Map<TopicPartition, Long> resumed = Positions.parse(place, image::topic);
+    ReadQuery query = ReadQuery.of(exchange);
+    if (!group.isEmpty() && !query.partitions().isEmpty()) {
+      throw HttpFailure.badRequest(
+          "a group says which partitions its members read: leave out partition, or say"
+              + " share=false");
+    }
+    if (!topics.isOpen()) {
+      query.requirePartitionsIn(there);
+    }
+    boolean committedOnly = query.committedOnly();
+    boolean resumes = !query.position().isEmpty();
+    Map<TopicPartition, Long> resumed = Positions.parse(query.position(), image::topic);
     StartOffset from =
         exchange
             .query("from")
@@ -116,6 +111,9 @@ final class StreamPlanner {
     Map<TopicPartition, Long> ends = new HashMap<>();
     for (TopicImage topic : there) {
       for (int i = 0; i < topic.partitions().size(); i++) {
+        if (!query.reads(i)) {
+          continue;
+        }
         if (begin.size() + toAsk.size() == PARTITIONS_MAX) {
           throw HttpFailure.badRequest(
               "the topics have more than " + PARTITIONS_MAX + " partitions: use several streams");
@@ -164,11 +162,8 @@ final class StreamPlanner {
                       .collect(Collectors.toUnmodifiableMap(TopicImage::name, TopicImage::id)),
                   Map.copyOf(first),
                   Map.copyOf(ends),
-                  RecordFilter.of(
-                      exchange.queryAll("key"),
-                      exchange.queryAll("keyBase64"),
-                      exchange.queryAll("header")),
-                  committedOnly,
+                  query,
+                  Decoding.NONE,
                   exchange.query("limit").isPresent()
                       ? OptionalLong.of(exchange.queryLong("limit", 0, 1, Long.MAX_VALUE))
                       : OptionalLong.empty(),

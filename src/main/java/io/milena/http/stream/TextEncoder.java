@@ -3,10 +3,11 @@ package io.milena.http.stream;
 import akka.util.ByteString;
 import io.milena.http.Answers;
 import io.milena.http.HttpFailure;
+import io.milena.http.view.RecordJson;
+import io.milena.http.view.ShownRecord;
 import java.io.ByteArrayOutputStream;
 import java.util.function.Supplier;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.record.internal.Record;
 
 /** Records as the body of an answer. */
 final class TextEncoder implements Encoder<ByteString> {
@@ -26,7 +27,7 @@ final class TextEncoder implements Encoder<ByteString> {
   }
 
   @Override
-  public void add(TopicPartition partition, Record record, Supplier<String> position) {
+  public void add(TopicPartition partition, ShownRecord record, Supplier<String> position) {
     framing.add(bytes, json.write(partition, record, position), position);
   }
 

@@ -1,0 +1,118 @@
+package io.milena.http.login;
+
+import akka.http.javadsl.model.HttpResponse;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.milena.http.Answers;
+import io.milena.http.Bodies;
+import io.milena.http.Endpoint;
+import io.milena.http.Exchange;
+import io.milena.http.HttpFailure;
+import io.milena.http.HttpNode;
+import io.milena.notation.Utf8;
+import io.milena.security.ScramPasswords;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import org.apache.kafka.clients.admin.ScramMechanism;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.message.AlterUserScramCredentialsRequestData;
+import org.apache.kafka.common.message.AlterUserScramCredentialsRequestData.ScramCredentialDeletion;
+import org.apache.kafka.common.message.AlterUserScramCredentialsResponseData;
+import org.apache.kafka.common.message.DescribeUserScramCredentialsRequestData;
+import org.apache.kafka.common.message.DescribeUserScramCredentialsResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
+
+/** {@code /users}: who has a password. By the Kafka APIs for SCRAM, in the client's name. */
+public final class UserEndpoints {
+
+  private final HttpNode node;
+  private final Bodies bodies;
+
+  public UserEndpoints(HttpNode node, Bodies bodies) {
+    this.node = node;
+    this.bodies = bodies;
+  }
+
+  /** What it serves. */
+  public List<Endpoint> endpoints() {
+    return List.of(
+        new Endpoint("GET", "/users", UserEndpoints::list),
+        new Endpoint("PUT", "/users/{name}", this::setPassword),
+        new Endpoint("DELETE", "/users/{name}", this::delete));
+  }
+
+  private static CompletionStage<HttpResponse> list(Exchange exchange) {
+    return exchange
+        .apis()
+        .call(
+            ApiKeys.DESCRIBE_USER_SCRAM_CREDENTIALS,
+            new DescribeUserScramCredentialsRequestData(),
+            DescribeUserScramCredentialsResponseData.class)
+        .thenApply(response -> {
+          HttpFailure.check(response.errorCode(), response.errorMessage());
+          ObjectNode answer = Answers.object();
+          ArrayNode users = answer.putArray("users");
+          for (var user : response.results()) {
+            ArrayNode mechanisms =
+                users.addObject().put("name", user.user()).putArray("mechanisms");
+            for (var credential : user.credentialInfos()) {
+              mechanisms.add(ScramMechanism.fromType(credential.mechanism()).mechanismName());
+            }
+          }
+          return Answers.json(200, answer);
+        });
+  }
+
+  private CompletionStage<HttpResponse> setPassword(Exchange exchange) {
+    // Before anything is hashed, which is slow by design.
+    exchange.client().requireOnCluster(AclOperation.ALTER);
+    return bodies
+        .json(exchange)
+        .thenCompose(body -> {
+          String password = Utf8.whole(body.path("password").asText());
+          if (password.isEmpty()) {
+            throw HttpFailure.badRequest("the password is empty: send {\"password\": \"...\"}");
+          }
+          AlterUserScramCredentialsRequestData request = new AlterUserScramCredentialsRequestData();
+          for (ScramMechanism mechanism : ScramPasswords.MECHANISMS) {
+            request
+                .upsertions()
+                .add(ScramPasswords.upsertion(exchange.path("name"), mechanism, password));
+          }
+          return alter(exchange, request);
+        });
+  }
+
+  private CompletionStage<HttpResponse> delete(Exchange exchange) {
+    exchange.client().requireOnCluster(AclOperation.ALTER);
+    String name = exchange.path("name");
+    var credentials = node.metadata().image().security().scramCredentials().get(name);
+    if (credentials == null) {
+      throw HttpFailure.of(Errors.RESOURCE_NOT_FOUND, "there is no user " + name);
+    }
+    AlterUserScramCredentialsRequestData request = new AlterUserScramCredentialsRequestData();
+    for (ScramMechanism mechanism : credentials.keySet()) {
+      request
+          .deletions()
+          .add(new ScramCredentialDeletion().setName(name).setMechanism(mechanism.type()));
+    }
+    return alter(exchange, request);
+  }
+
+  private static CompletionStage<HttpResponse> alter(
+      Exchange exchange, AlterUserScramCredentialsRequestData request) {
+    return exchange
+        .apis()
+        .call(
+            ApiKeys.ALTER_USER_SCRAM_CREDENTIALS,
+            request,
+            AlterUserScramCredentialsResponseData.class)
+        .thenApply(response -> {
+          response
+              .results()
+              .forEach(result -> HttpFailure.check(result.errorCode(), result.errorMessage()));
+          return HttpResponse.create().withStatus(204);
+        });
+  }
+}

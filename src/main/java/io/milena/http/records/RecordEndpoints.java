@@ -1,0 +1,193 @@
+package io.milena.http.records;
+
+import akka.http.javadsl.model.HttpResponse;
+import akka.http.javadsl.model.headers.RawHeader;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.util.RawValue;
+import io.milena.http.Answers;
+import io.milena.http.Bodies;
+import io.milena.http.Endpoint;
+import io.milena.http.Exchange;
+import io.milena.http.HttpFailure;
+import io.milena.http.HttpNode;
+import io.milena.http.PartitionOffsets;
+import io.milena.http.produce.RecordProducer;
+import io.milena.http.stream.Feeds;
+import io.milena.http.stream.Positions;
+import io.milena.http.stream.ReadQuery;
+import io.milena.http.view.Decoding;
+import io.milena.http.view.RecordFilter;
+import io.milena.http.view.RecordJson;
+import io.milena.metadata.image.TopicImage;
+import io.milena.notation.StartOffset;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.IntPredicate;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.resource.ResourceType;
+import org.apache.kafka.common.utils.Utils;
+
+/** {@code GET /records}, a page of a topic, and {@code POST /records:resend}. */
+public final class RecordEndpoints {
+
+  private static final int LIMIT = 50;
+
+  /** Of a page, and to be sent again by one request. */
+  static final int RECORDS_MAX = 1_000;
+
+  private final HttpNode node;
+  private final Feeds feeds;
+  private final Bodies bodies;
+  private final RecordProducer producer;
+  private final Searchers searchers = new Searchers();
+
+  public RecordEndpoints(HttpNode node, Feeds feeds, Bodies bodies, RecordProducer producer) {
+    this.node = node;
+    this.feeds = feeds;
+    this.bodies = bodies;
+    this.producer = producer;
+  }
+
+  /** What it serves. */
+  public List<Endpoint> endpoints() {
+    return List.of(
+        new Endpoint("GET", "/records", this::page),
+        new Endpoint("POST", "/records:resend", this::resend));
+  }
+
+  private TopicImage toRead(Exchange exchange, String name) {
+    if (name.isEmpty()) {
+      throw HttpFailure.badRequest("topic is missing: say of which topic the records are");
+    }
+    exchange.client().require(AclOperation.READ, ResourceType.TOPIC, name);
+    TopicImage topic = node.metadata().image().topic(name);
+    if (topic == null) {
+      throw HttpFailure.of(Errors.UNKNOWN_TOPIC_OR_PARTITION, "there is no topic " + name);
+    }
+    return topic;
+  }
+
+  private CompletionStage<HttpResponse> page(Exchange exchange) {
+    TopicImage topic = toRead(exchange, exchange.query("topic").orElse(""));
+    ReadQuery query = ReadQuery.of(exchange);
+    query.requirePartitionsIn(List.of(topic));
+    boolean isBackward =
+        switch (exchange.query("direction").orElse("backward")) {
+          case "backward" -> true;
+          case "forward" -> false;
+          default -> throw HttpFailure.badRequest("direction is backward or forward");
+        };
+    Page page =
+        new Page(
+            topic,
+            isBackward,
+            (int) exchange.queryLong("limit", LIMIT, 1, RECORDS_MAX),
+            query.filter(),
+            RecordJson.of(exchange, false));
+    List<TopicPartition> partitions = partitions(topic, query::reads);
+    return beginnings(exchange, query, partitions, isBackward)
+        .thenCompose(from ->
+            FeedLog.of(exchange.apis(), feeds, topic, partitions, query.committedOnly())
+                .thenCompose(logs -> searchers.run(() -> page.read(logs, from, Decoding.NONE))));
+  }
+
+  private static List<TopicPartition> partitions(TopicImage topic, IntPredicate wanted) {
+    return IntStream.range(0, topic.partitions().size())
+        .filter(wanted)
+        .mapToObj(number -> new TopicPartition(topic.name(), number))
+        .toList();
+  }
+
+  /** The places to begin at, whatever the partitions hold; one that has none is at its start. */
+  private CompletionStage<Map<TopicPartition, Long>> beginnings(
+      Exchange exchange, ReadQuery query, List<TopicPartition> partitions, boolean isBackward) {
+    if (!query.position().isEmpty()) {
+      return CompletableFuture.completedFuture(
+          Positions.parse(query.position(), node.metadata().image()::topic));
+    }
+    StartOffset from =
+        StartOffset.parse(
+            exchange.query("from").orElse(isBackward ? "latest" : "earliest"),
+            node.clock().wallClockMs());
+    if (from instanceof StartOffset.Latest) {
+      // Not asked for twice: a record that came between would be neither on a page nor behind
+      // "end".
+      return CompletableFuture.completedFuture(
+          partitions.stream().collect(Collectors.toMap(each -> each, _ -> Long.MAX_VALUE)));
+    }
+    return new PartitionOffsets(exchange.apis())
+        .at(partitions, isBackward ? behind(from) : from, query.committedOnly())
+        .thenApply(places -> {
+          from.refuseBeyond(places.values(), StartOffset.TIME_LEAST_MS);
+          return places;
+        });
+  }
+
+  /** Who goes backward from an offset or a time wants its record, too. */
+  private static StartOffset behind(StartOffset place) {
+    return switch (place) {
+      case StartOffset.At(long offset) when offset < Long.MAX_VALUE ->
+          new StartOffset.At(offset + 1);
+      case StartOffset.AtTime(long ms) when ms < Long.MAX_VALUE -> new StartOffset.AtTime(ms + 1);
+      default -> place;
+    };
+  }
+
+  /** A page that is asked for. */
+  private record Page(
+      TopicImage topic, boolean isBackward, int limit, RecordFilter filter, RecordJson json) {
+
+    HttpResponse read(List<FeedLog> logs, Map<TopicPartition, Long> from, Decoding decoding) {
+      List<Scan> scans = new ArrayList<>();
+      Positions.Text end = new Positions.Text();
+      for (FeedLog log : logs) {
+        TopicPartition partition = log.feed().partition();
+        long place = Math.clamp(from.getOrDefault(partition, 0L), log.start(), log.end());
+        scans.add(new Scan(partition, log, place, isBackward ? log.start() : log.end()));
+        end.add(partition, topic.id(), log.end());
+      }
+      long all = scans.stream().mapToLong(Scan::remaining).sum();
+      ObjectNode answer = Answers.object();
+      ArrayNode records = answer.putArray("records");
+      new Search(
+              scans,
+              record -> filter.accepts(decoding.show(topic.name(), record)),
+              System::nanoTime)
+          .page(
+              limit,
+              (partition, record) ->
+                  json.write(partition, decoding.show(topic.name(), record), () -> ""))
+          .forEach(record -> records.addRawValue(new RawValue(Utils.utf8(record))));
+      long remaining = scans.stream().mapToLong(Scan::remaining).sum();
+      Positions.Text next = new Positions.Text();
+      scans.forEach(scan -> next.add(scan.partition(), topic.id(), scan.position()));
+      answer
+          .put("next", remaining == 0 ? null : next.toString())
+          .put("end", end.toString())
+          .put("searched", all - remaining)
+          .put("remaining", remaining);
+      return Answers.json(200, answer).addHeader(RawHeader.create("Cache-Control", "no-store"));
+    }
+  }
+
+  private CompletionStage<HttpResponse> resend(Exchange exchange) {
+    return bodies
+        .json(exchange)
+        .thenCompose(body -> {
+          TopicImage topic = toRead(exchange, body.path("topic").asText());
+          Resend resend =
+              new Resend(
+                  topic, body, exchange.client(), node.metadata().image(), producer.of(exchange));
+          return FeedLog.of(exchange.apis(), feeds, topic, partitions(topic, resend::reads), false)
+              .thenCompose(logs -> searchers.run(() -> Answers.json(200, resend.run(logs))));
+        });
+  }
+}

@@ -1,0 +1,224 @@
+package io.milena.http.records;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.milena.http.Answers;
+import io.milena.http.Client;
+import io.milena.http.HttpFailure;
+import io.milena.http.produce.Produced;
+import io.milena.http.produce.RecordProducer;
+import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.TopicImage;
+import io.milena.notation.DeadLetter;
+import io.milena.notation.NewRecord;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.header.Header;
+import org.apache.kafka.common.internals.Topic;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.Record;
+import org.apache.kafka.common.resource.ResourceType;
+import org.apache.kafka.common.utils.Utils;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One request to produce records again: the same keys, values and headers, with the time of now.
+ * Those of a partition keep the order of their offsets, and one that is named twice is sent once.
+ */
+final class Resend {
+
+  /** So much is read before it is sent. */
+  private static final int PORTION_BYTES = 1024 * 1024;
+
+  private final TopicImage topic;
+  private final Client client;
+  private final MetadataImage image;
+  private final RecordProducer producer;
+  private final boolean isToOrigin;
+  private final boolean isDryRun;
+  private final ObjectNode answer = Answers.object();
+
+  /** The answer's entries for records that have not been read, by partition and offset. */
+  private final Map<Integer, NavigableMap<Long, ObjectNode>> unread = new HashMap<>();
+
+  /** Read and not sent, by the name of the topic that they go to. */
+  private final Map<String, List<Copy>> portion = new HashMap<>();
+
+  private long portionBytes;
+
+  private record Copy(TopicImage to, NewRecord record, ObjectNode outcome) {}
+
+  /**
+   * @param topic that has the records; the client may read it
+   * @param producer writes in the client's name
+   * @throws HttpFailure 400 or 413 for what the body should not say
+   */
+  Resend(
+      TopicImage topic,
+      JsonNode body,
+      Client client,
+      MetadataImage image,
+      RecordProducer producer) {
+    this.topic = topic;
+    this.client = client;
+    this.image = image;
+    this.producer = producer;
+    this.isDryRun = body.path("dry_run").asBoolean();
+    this.isToOrigin =
+        switch (body.path("to").asText()) {
+          case "origin" -> true;
+          case "same" -> false;
+          default -> throw HttpFailure.badRequest("to is origin, for dead letters, or same");
+        };
+    if (!isToOrigin) {
+      client.require(AclOperation.WRITE, ResourceType.TOPIC, topic.name());
+    }
+    if (!body.has("records")) {
+      throw HttpFailure.badRequest("records is missing: list them by partition and offset");
+    }
+    if (body.path("records").size() > RecordEndpoints.RECORDS_MAX) {
+      throw new HttpFailure(
+          413,
+          413,
+          "the body names more than %d records: send several requests"
+              .formatted(RecordEndpoints.RECORDS_MAX));
+    }
+    ArrayNode outcomes = answer.putArray("records");
+    body.path("records").forEach(named -> outcomes.add(outcomeOf(named)));
+  }
+
+  private ObjectNode outcomeOf(JsonNode named) {
+    int partition = named.path("partition").asInt(-1);
+    long offset = named.path("offset").asLong(-1);
+    if (partition < 0 || offset < 0) {
+      throw HttpFailure.badRequest(named + " is no record: say its partition and offset");
+    }
+    return unread
+        .computeIfAbsent(partition, _ -> new TreeMap<>())
+        .computeIfAbsent(
+            offset, _ -> Answers.object().put("partition", partition).put("offset", offset));
+  }
+
+  /** Whether it names a record of this partition. */
+  boolean reads(int partition) {
+    return unread.containsKey(partition);
+  }
+
+  /**
+   * Reads and sends, and waits for both.
+   *
+   * @param logs of the partitions that it {@link #reads}
+   * @return what became of each record, in the order of the request
+   */
+  ObjectNode run(List<FeedLog> logs) {
+    for (FeedLog log : logs) {
+      NavigableMap<Long, ObjectNode> outcomes =
+          Objects.requireNonNull(unread.get(log.feed().partition().partition()));
+      try {
+        log.readEach(
+            new TreeSet<>(outcomes.subMap(log.start(), log.end()).keySet()),
+            record ->
+                take(
+                    log.feed().partition(),
+                    record,
+                    Objects.requireNonNull(outcomes.remove(record.offset()))));
+      } catch (HttpFailure unreadable) {
+        // Others may have been sent, and the client has to learn which.
+        outcomes.values().forEach(outcome -> outcome.put("error", unreadable.getMessage()));
+        outcomes.clear();
+      }
+    }
+    send();
+    unread.forEach((partition, outcomes) ->
+        outcomes.forEach((offset, outcome) ->
+            outcome.put(
+                "error",
+                "%s-%d has no record at offset %d".formatted(topic.name(), partition, offset))));
+    return answer;
+  }
+
+  private void take(TopicPartition from, Record record, ObjectNode outcome) {
+    DeadLetter letter = DeadLetter.of(record.headers()).orElse(null);
+    if (letter != null && letter.cause() != null) {
+      outcome.put("cause", letter.cause());
+    }
+    if (!isToOrigin) {
+      add(topic.name(), copy(record, from.partition(), List.of(record.headers())), outcome);
+    } else if (letter != null) {
+      add(letter.topic(), copy(record, letter.partition(), letter.headers()), outcome);
+    } else {
+      outcome.put(
+          "error",
+          "its headers do not say where it came from; Kafka Connect writes them with"
+              + " errors.deadletterqueue.context.headers.enable=true");
+    }
+  }
+
+  /** With bytes of its own: the record's would keep all that was read with them in memory. */
+  private static NewRecord copy(Record record, @Nullable Integer partition, List<Header> headers) {
+    return new NewRecord(
+        partition,
+        null,
+        Utils.wrapNullable(Utils.toNullableArray(record.key())),
+        Utils.wrapNullable(Utils.toNullableArray(record.value())),
+        headers);
+  }
+
+  private void add(String name, NewRecord record, ObjectNode outcome) {
+    TopicImage to = image.topic(name);
+    if (!Topic.isValid(name)) {
+      outcome.put("error", "what its headers say it came from is no name of a topic");
+    } else if (!client.allows(AclOperation.WRITE, ResourceType.TOPIC, name)) {
+      outcome.put("error", client.principal() + " may not write to topic " + name);
+    } else if (to == null) {
+      outcome.put("error", "it came from topic " + name + ", which is not there: create it");
+    } else if (record.partition() != null && !to.has(record.partition())) {
+      outcome.put(
+          "error",
+          "it came from partition %d, which topic %s does not have"
+              .formatted(record.partition(), name));
+    } else if (isDryRun) {
+      outcome.putObject("to").put("topic", name).put("partition", record.partition());
+    } else {
+      portion.computeIfAbsent(name, _ -> new ArrayList<>()).add(new Copy(to, record, outcome));
+      portionBytes += record.sizeBytes();
+      if (portionBytes >= PORTION_BYTES) {
+        send();
+      }
+    }
+  }
+
+  private void send() {
+    portion.forEach((name, copies) -> {
+      List<Produced> receipts =
+          producer
+              .produce(copies.getFirst().to(), copies.stream().map(Copy::record).toList())
+              .toCompletableFuture()
+              .join();
+      for (int i = 0; i < copies.size(); i++) {
+        Produced receipt = receipts.get(i);
+        ObjectNode outcome = copies.get(i).outcome();
+        if (receipt.error() == Errors.NONE) {
+          outcome
+              .putObject("to")
+              .put("topic", name)
+              .put("partition", receipt.partition())
+              .put("offset", receipt.offset());
+        } else {
+          outcome.put("error", "writing to topic " + name + ": " + receipt.message());
+        }
+      }
+    });
+    portion.clear();
+    portionBytes = 0;
+  }
+}

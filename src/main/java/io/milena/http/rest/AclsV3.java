@@ -1,0 +1,216 @@
+package io.milena.http.rest;
+
+import akka.http.javadsl.model.HttpResponse;
+import akka.http.javadsl.model.headers.RawHeader;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.milena.http.Answers;
+import io.milena.http.Bodies;
+import io.milena.http.Endpoint;
+import io.milena.http.Exchange;
+import io.milena.http.HttpFailure;
+import io.milena.http.HttpNode;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.util.Comparator;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.kafka.common.acl.AccessControlEntry;
+import org.apache.kafka.common.acl.AccessControlEntryFilter;
+import org.apache.kafka.common.acl.AclBinding;
+import org.apache.kafka.common.acl.AclBindingFilter;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.message.CreateAclsRequestData;
+import org.apache.kafka.common.message.CreateAclsResponseData;
+import org.apache.kafka.common.message.DeleteAclsRequestData;
+import org.apache.kafka.common.message.DeleteAclsResponseData;
+import org.apache.kafka.common.message.DescribeAclsRequestData;
+import org.apache.kafka.common.message.DescribeAclsResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.requests.CreateAclsRequest;
+import org.apache.kafka.common.requests.DeleteAclsRequest;
+import org.apache.kafka.common.requests.DeleteAclsResponse;
+import org.apache.kafka.common.requests.DescribeAclsRequest;
+import org.apache.kafka.common.requests.DescribeAclsResponse;
+import org.apache.kafka.common.resource.PatternType;
+import org.apache.kafka.common.resource.ResourcePattern;
+import org.apache.kafka.common.resource.ResourcePatternFilter;
+import org.apache.kafka.common.resource.ResourceType;
+
+/** ACLs in version 3: found, created and deleted by the Kafka APIs, in the client's name. */
+public final class AclsV3 {
+
+  private static final String PATH = "/v3/clusters/{cluster_id}/acls";
+
+  private final HttpNode node;
+  private final Bodies bodies;
+
+  public AclsV3(HttpNode node, Bodies bodies) {
+    this.node = node;
+    this.bodies = bodies;
+  }
+
+  /** What it serves. */
+  public List<Endpoint> endpoints() {
+    return List.of(
+        new Endpoint("GET", PATH, this::find),
+        new Endpoint("POST", PATH, this::create),
+        new Endpoint("DELETE", PATH, this::delete));
+  }
+
+  private CompletionStage<HttpResponse> find(Exchange exchange) {
+    ResourcesV3 resources = ResourcesV3.inCluster(exchange, node.clusterId());
+    DescribeAclsRequestData request =
+        new DescribeAclsRequest.Builder(filter(exchange::query, "ANY")).build().data();
+    return exchange
+        .apis()
+        .call(ApiKeys.DESCRIBE_ACLS, request, DescribeAclsResponseData.class)
+        .thenApply(response -> {
+          HttpFailure.check(response.errorCode(), response.errorMessage());
+          return resources.list(
+              "KafkaAclList",
+              "/acls",
+              shown(resources, DescribeAclsResponse.aclBindings(response.resources()).stream()));
+        });
+  }
+
+  private CompletionStage<HttpResponse> create(Exchange exchange) {
+    ResourcesV3 resources = ResourcesV3.inCluster(exchange, node.clusterId());
+    return bodies
+        .json(exchange)
+        .thenCompose(body -> {
+          AclBinding acl =
+              one(
+                  filter(
+                      name -> Optional.ofNullable(body.get(name)).map(JsonNode::asText),
+                      "missing"));
+          CreateAclsRequestData request =
+              new CreateAclsRequestData().setCreations(List.of(CreateAclsRequest.aclCreation(acl)));
+          return exchange
+              .apis()
+              .call(ApiKeys.CREATE_ACLS, request, CreateAclsResponseData.class)
+              .thenApply(response -> {
+                response
+                    .results()
+                    .forEach(
+                        result -> HttpFailure.check(result.errorCode(), result.errorMessage()));
+                return HttpResponse.create()
+                    .withStatus(201)
+                    .addHeader(RawHeader.create("Location", url(resources, fields(acl))));
+              });
+        });
+  }
+
+  /** Who means all says ANY: a request that says nothing does not delete everything. */
+  private CompletionStage<HttpResponse> delete(Exchange exchange) {
+    ResourcesV3 resources = ResourcesV3.inCluster(exchange, node.clusterId());
+    DeleteAclsRequestData request =
+        new DeleteAclsRequestData()
+            .setFilters(
+                List.of(DeleteAclsRequest.deleteAclsFilter(filter(exchange::query, "missing"))));
+    return exchange
+        .apis()
+        .call(ApiKeys.DELETE_ACLS, request, DeleteAclsResponseData.class)
+        .thenApply(response -> {
+          var result = response.filterResults().getFirst();
+          HttpFailure.check(result.errorCode(), result.errorMessage());
+          result
+              .matchingAcls()
+              .forEach(acl -> HttpFailure.check(acl.errorCode(), acl.errorMessage()));
+          ObjectNode answer = Answers.object();
+          answer
+              .putArray("data")
+              .addAll(
+                  shown(
+                      resources,
+                      result.matchingAcls().stream().map(DeleteAclsResponse::aclBinding)));
+          return Answers.json(200, answer);
+        });
+  }
+
+  /**
+   * @param sent the fields of a query or a body
+   * @param otherwise stands for a type, operation or permission that is not sent
+   */
+  private static AclBindingFilter filter(
+      Function<String, Optional<String>> sent, String otherwise) {
+    Function<String, Optional<String>> said =
+        name -> sent.apply(name).filter(value -> !value.isEmpty());
+    UnaryOperator<String> words = name -> said.apply(name).orElse(otherwise);
+    return new AclBindingFilter(
+        new ResourcePatternFilter(
+            constant(ResourceType.UNKNOWN, "resource_type", words),
+            said.apply("resource_name").orElse(null),
+            constant(PatternType.UNKNOWN, "pattern_type", words)),
+        new AccessControlEntryFilter(
+            said.apply("principal").orElse(null),
+            said.apply("host").orElse(null),
+            constant(AclOperation.UNKNOWN, "operation", words),
+            constant(AclPermissionType.UNKNOWN, "permission", words)));
+  }
+
+  private static <E extends Enum<E>> E constant(
+      E unknown, String field, UnaryOperator<String> words) {
+    String word = words.apply(field);
+    Set<E> known = EnumSet.complementOf(EnumSet.of(unknown));
+    return known.stream()
+        .filter(each -> each.name().equalsIgnoreCase(word))
+        .findFirst()
+        .orElseThrow(
+            () -> HttpFailure.badRequest("%s is %s: say one of %s".formatted(field, word, known)));
+  }
+
+  private static AclBinding one(AclBindingFilter filter) {
+    ResourcePatternFilter resource = filter.patternFilter();
+    AccessControlEntryFilter entry = filter.entryFilter();
+    if (!filter.matchesAtMostOne() || !resource.patternType().isSpecific()) {
+      throw HttpFailure.badRequest(
+          "an ACL has a resource_name, a principal and a host, which may be *; ANY and MATCH are"
+              + " only for finding some");
+    }
+    return new AclBinding(
+        new ResourcePattern(resource.resourceType(), resource.name(), resource.patternType()),
+        new AccessControlEntry(
+            entry.principal(), entry.host(), entry.operation(), entry.permissionType()));
+  }
+
+  private static List<ObjectNode> shown(ResourcesV3 resources, Stream<AclBinding> acls) {
+    return acls.map(AclsV3::fields)
+        .map(fields -> {
+          ObjectNode acl = Answers.object().put("kind", "KafkaAcl");
+          acl.putObject("metadata").put("self", url(resources, fields));
+          return acl.put("cluster_id", resources.clusterId()).<ObjectNode>setAll(fields);
+        })
+        .sorted(Comparator.comparing(acl -> acl.path("metadata").path("self").asText()))
+        .toList();
+  }
+
+  private static ObjectNode fields(AclBinding acl) {
+    return Answers.object()
+        .put("resource_type", acl.pattern().resourceType().name())
+        .put("resource_name", acl.pattern().name())
+        .put("pattern_type", acl.pattern().patternType().name())
+        .put("principal", acl.entry().principal())
+        .put("host", acl.entry().host())
+        .put("operation", acl.entry().operation().name())
+        .put("permission", acl.entry().permissionType().name());
+  }
+
+  /** The query that finds, or deletes, this one alone. */
+  private static String url(ResourcesV3 resources, ObjectNode fields) {
+    return fields.properties().stream()
+        .map(field ->
+            field.getKey()
+                + "="
+                + URLEncoder.encode(field.getValue().asText(), StandardCharsets.UTF_8))
+        .collect(Collectors.joining("&", resources.base() + "/acls?", ""));
+  }
+}

@@ -1,0 +1,136 @@
+package io.milena.http.view;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.databind.JsonNode;
+import io.milena.http.Answers;
+import io.milena.http.Exchange;
+import io.milena.http.HttpFailure;
+import io.milena.http.JsonDocument;
+import io.milena.notation.JsonRecord;
+import io.milena.notation.Utf8;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.util.function.Supplier;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.header.Header;
+import org.apache.kafka.common.record.internal.Record;
+import org.apache.kafka.common.utils.Utils;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A record as one line of JSON, as {@code milena consume --output json} writes it: bytes that are
+ * UTF-8 are text under {@code key} and {@code value}, others Base64 under {@code keyBase64} and
+ * {@code valueBase64}.
+ *
+ * @param positions whether each record has the reader's position after it
+ * @param cutBytes longer keys and values are cut, text at a character, and have their whole size
+ *     under {@code keySize} and {@code valueSize}
+ */
+public record RecordJson(Values style, boolean positions, int cutBytes) {
+
+  private static final String POSITION = "position";
+
+  /** How values are written. */
+  public enum Values {
+    /** As text where they are UTF-8. */
+    TEXT,
+    /** As what they are where they are JSON as a whole, else as text. */
+    JSON
+  }
+
+  /**
+   * As the parameters {@code value} and {@code cut} of a request say.
+   *
+   * @throws HttpFailure 400 for what they cannot be
+   */
+  public static RecordJson of(Exchange exchange, boolean positions) {
+    Values style =
+        switch (exchange.query("value").orElse("text")) {
+          case "text" -> Values.TEXT;
+          case "json" -> Values.JSON;
+          default -> throw HttpFailure.badRequest("value is text or json");
+        };
+    return new RecordJson(
+        style, positions, (int) exchange.queryLong("cut", Integer.MAX_VALUE, 0, Integer.MAX_VALUE));
+  }
+
+  /** A position alone: where the reader begins. */
+  public static byte[] position(String position) {
+    return Answers.bytes(Answers.object().put(POSITION, position));
+  }
+
+  /**
+   * The line, without its end.
+   *
+   * @param position asked for only if it is wanted
+   */
+  public byte[] write(TopicPartition partition, ShownRecord shown, Supplier<String> position) {
+    Record record = shown.stored();
+    ByteArrayOutputStream bytes =
+        new ByteArrayOutputStream(128 + Math.min(cutBytes, record.sizeInBytes()));
+    try (JsonGenerator json = Answers.JSON.createGenerator((OutputStream) bytes)) {
+      json.writeStartObject();
+      JsonRecord.writePlace(
+          json, partition.topic(), partition.partition(), record.offset(), record.timestamp());
+      put(json, "key", shown.key(), Values.TEXT);
+      put(json, "value", shown.value(), style);
+      Header[] headers = record.headers();
+      if (headers.length > 0) {
+        JsonRecord.writeHeaders(json, headers);
+      }
+      if (positions) {
+        json.writeStringField(POSITION, position.get());
+      }
+      json.writeEndObject();
+    } catch (IOException impossible) {
+      throw new IllegalStateException("writing to memory", impossible);
+    }
+    return bytes.toByteArray();
+  }
+
+  private void put(JsonGenerator json, String field, ShownRecord.Data data, Values as)
+      throws IOException {
+    ByteBuffer bytes = data.bytes();
+    if (bytes != null && bytes.remaining() > cutBytes) {
+      putCut(json, field, bytes.slice());
+    } else if (as == Values.TEXT || !putJson(json, bytes)) {
+      JsonRecord.writeData(json, field, bytes);
+    }
+    if (data.schema() != null) {
+      json.writeObjectFieldStart(field + "Schema");
+      json.writeNumberField("id", data.schema().id());
+      json.writeStringField("type", data.schema().type());
+      json.writeEndObject();
+    }
+  }
+
+  /** The whole decides whether it is text, so that it is the same with and without the cut. */
+  private void putCut(JsonGenerator json, String field, ByteBuffer whole) throws IOException {
+    if (Utf8.decode(whole) == null) {
+      json.writeBinaryField(field + "Base64", Utils.toArray(whole, cutBytes));
+    } else {
+      int end = cutBytes;
+      while ((whole.get(end) & 0b1100_0000) == 0b1000_0000) { // Within a character.
+        end--;
+      }
+      json.writeStringField(field, Utils.utf8(whole, end));
+    }
+    json.writeNumberField(field + "Size", whole.remaining());
+  }
+
+  private static boolean putJson(JsonGenerator json, @Nullable ByteBuffer bytes)
+      throws IOException {
+    if (bytes == null || !bytes.hasRemaining()) {
+      return false;
+    }
+    JsonNode value = JsonDocument.parse(Utils.toArray(bytes));
+    if (value == null) {
+      return false;
+    }
+    json.writeFieldName("value");
+    Answers.JSON.writeTree(json, value);
+    return true;
+  }
+}

@@ -1,0 +1,56 @@
+package io.milena.http.view;
+
+import java.nio.ByteBuffer;
+import java.util.function.Function;
+import org.apache.kafka.common.record.internal.Record;
+import org.jspecify.annotations.Nullable;
+
+/** A record as a reader is shown it. Key and value are decoded once, and only if looked at. */
+public final class ShownRecord {
+
+  /**
+   * A key or a value.
+   *
+   * @param bytes as in the log, or JSON text where a schema has decoded them
+   * @param schema that has decoded them; null for none
+   */
+  record Data(@Nullable ByteBuffer bytes, @Nullable Schema schema) {}
+
+  /**
+   * @param type AVRO, PROTOBUF or JSON
+   */
+  record Schema(int id, String type) {}
+
+  private final Record stored;
+  private final Function<ByteBuffer, Data> decoder;
+  private @Nullable Data key;
+  private @Nullable Data value;
+
+  ShownRecord(Record stored, Function<ByteBuffer, Data> decoder) {
+    this.stored = stored;
+    this.decoder = decoder;
+  }
+
+  /** As it is in the log. */
+  Record stored() {
+    return stored;
+  }
+
+  Data key() {
+    if (key == null) {
+      key = decode(stored.key());
+    }
+    return key;
+  }
+
+  Data value() {
+    if (value == null) {
+      value = decode(stored.value());
+    }
+    return value;
+  }
+
+  private Data decode(@Nullable ByteBuffer bytes) {
+    return bytes == null ? new Data(null, null) : decoder.apply(bytes);
+  }
+}

@@ -1,0 +1,279 @@
+package io.milena.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.milena.node.TestNode;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.RecordsToDelete;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.header.Header;
+import org.apache.kafka.common.header.internals.RecordHeader;
+import org.apache.kafka.common.utils.Utils;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Pages of records, and sending them again: partition 0 lies on the node that is asked, 1 not. */
+@Timeout(240)
+class BrowsingTest {
+
+  @TempDir static Path directory;
+  private static TestNode node;
+  private static TestNode other;
+  private static HttpClients http;
+  private static Admin admin;
+  private static KafkaProducer<byte[], byte[]> producer;
+
+  @BeforeAll
+  static void start() throws Exception {
+    node =
+        TestNode.start(
+            directory.resolve("1"),
+            Map.of("milena.http", "127.0.0.1:0", "transaction.state.log.num.partitions", "1"));
+    other =
+        TestNode.start(
+            directory.resolve("2"),
+            Map.of(
+                "milena.cluster.join",
+                node.bootstrap(),
+                "transaction.state.log.num.partitions",
+                "1"));
+    http = new HttpClients(node.http());
+    admin = node.admin();
+    HttpClients.until(() -> admin.describeCluster().nodes().get().size() == 2, "both are there");
+    admin
+        .createTopics(
+            Stream.of("mixed", "timed", "long", "dead", "origin", "encoded")
+                .map(name ->
+                    new NewTopic(name, Map.of(0, List.of(1), 1, List.of(2)))
+                        .configs(Map.of("retention.ms", "-1")))
+                .toList())
+        .all()
+        .get();
+    producer = node.bytesProducer(Map.of("linger.ms", "0"));
+  }
+
+  @AfterAll
+  static void stop() {
+    producer.close();
+    admin.close();
+    http.close();
+    other.close();
+    node.close();
+  }
+
+  private static JsonNode json(HttpResponse<String> answer) throws Exception {
+    assertThat(answer.statusCode()).as(answer.body()).isEqualTo(200);
+    return Answers.JSON.readTree(answer.body());
+  }
+
+  private static JsonNode page(String query) throws Exception {
+    return json(http.get("/records?topic=" + query));
+  }
+
+  /** The records of all pages. */
+  private static List<JsonNode> all(String query) throws Exception {
+    List<JsonNode> records = new ArrayList<>();
+    JsonNode page = page(query);
+    page.get("records").forEach(records::add);
+    while (!page.get("next").isNull()) {
+      long remaining = page.get("remaining").asLong();
+      page =
+          Answers.JSON.readTree(
+              http.bytes(
+                      http.request("/records?topic=" + query)
+                          .header("Last-Event-ID", page.get("next").asText()))
+                  .body());
+      assertThat(page.get("searched").asLong())
+          .isPositive()
+          .isEqualTo(remaining - page.get("remaining").asLong());
+      page.get("records").forEach(records::add);
+    }
+    return records;
+  }
+
+  private static List<String> values(String query) throws Exception {
+    return all(query).stream().map(record -> record.get("value").asText()).toList();
+  }
+
+  private static void send(
+      String topic, int partition, long timestampMs, byte[] value, Header... headers)
+      throws Exception {
+    producer
+        .send(
+            new ProducerRecord<>(
+                topic, partition, timestampMs, Utils.utf8("k"), value, List.of(headers)))
+        .get();
+  }
+
+  private record Sent(int partition, String key, boolean isCommitted) {}
+
+  @Test
+  void pagesHaveEachRecordOnceWhateverTheLogIsMadeOf() throws Exception {
+    Random random = new Random(1);
+    List<Sent> sent = new ArrayList<>();
+    try (var transactional =
+        node.producer(Map.of("transactional.id", "t", "compression.type", "lz4"))) {
+      transactional.initTransactions();
+      for (int round = 0; round < 6; round++) {
+        transactional.beginTransaction();
+        for (int i = 0; i < 60; i++) {
+          Sent one = new Sent(random.nextInt(2), "k" + sent.size(), round % 3 != 1);
+          sent.add(one);
+          transactional.send(
+              new ProducerRecord<>(
+                  "mixed",
+                  one.partition(),
+                  random.nextLong(1000),
+                  one.key(),
+                  "x".repeat(i % 20 == 0 ? 400_000 : 10)));
+        }
+        transactional.flush();
+        if (sent.getLast().isCommitted()) {
+          transactional.commitTransaction();
+        } else {
+          transactional.abortTransaction();
+        }
+      }
+    }
+    HttpClients.until(
+        () -> offsets("mixed&isolation=read_committed") == sent.size() + 12,
+        "all markers are written");
+    for (int way = 0; way < 8; way++) {
+      boolean isBackward = (way & 1) == 0;
+      boolean committedOnly = (way & 2) == 0;
+      String text = (way & 4) == 0 ? "" : "7";
+      String query =
+          "mixed&limit=23&cut=9&direction=%s&isolation=read_%scommitted&text=%s"
+              .formatted(isBackward ? "backward" : "forward", committedOnly ? "" : "un", text);
+      List<JsonNode> found = isBackward ? all(query).reversed() : all(query);
+      assertThat(
+              found.stream()
+                  .sorted(Comparator.comparing(each -> each.get("partition").asInt()))
+                  .map(each -> each.get("key").asText())
+                  .toList())
+          .as(query)
+          .isEqualTo(
+              sent.stream()
+                  .filter(
+                      each -> (each.isCommitted() || !committedOnly) && each.key().contains(text))
+                  .sorted(Comparator.comparing(Sent::partition))
+                  .map(Sent::key)
+                  .toList());
+    }
+  }
+
+  private static long offsets(String query) throws Exception {
+    JsonNode page = page(query + "&limit=1");
+    return page.get("searched").asLong() + page.get("remaining").asLong();
+  }
+
+  @Test
+  void pagesBeginWhereTheyAreToldAndAStreamGoesOnAtTheirEnd() throws Exception {
+    assertThat(values("timed")).isEmpty();
+    for (int i = 0; i < 6; i++) {
+      send("timed", i % 2, 1000 + i, Utils.utf8("" + i));
+    }
+    assertThat(values("timed&limit=4")).containsExactly("5", "4", "3", "2", "1", "0");
+    assertThat(values("timed&from=timestamp:1002")).containsExactly("2", "1", "0");
+    assertThat(values("timed&from=1&partition=1")).containsExactly("3", "1");
+    assertThat(values("timed&from=1&partition=1&direction=forward")).containsExactly("3", "5");
+    String end = page("timed").get("end").asText();
+    send("timed", 0, 1006, Utils.utf8("6"));
+    send("timed", 1, 1007, Utils.utf8("7"));
+    String stream = "/stream?topics=timed&follow=false&position=" + end;
+    assertThat(http.get(stream).body().lines()).hasSize(2);
+    assertThat(http.get(stream + "&partition=1").body().lines())
+        .singleElement()
+        .asString()
+        .contains("1007");
+    admin
+        .deleteRecords(Map.of(new TopicPartition("timed", 1), RecordsToDelete.beforeOffset(2)))
+        .all()
+        .get();
+    assertThat(values("timed&position=" + end)).containsExactly("5", "4", "2", "0");
+    assertThat(http.get("/records?topic=timed&partition=2").statusCode()).isEqualTo(404);
+    assertThat(http.get("/records?topic=timed&direction=up").statusCode()).isEqualTo(400);
+    assertThat(http.get(stream + "&partition=0&group=g").statusCode()).isEqualTo(400);
+  }
+
+  @Test
+  void textIsCutAtACharacterAndBytesStayBytes() throws Exception {
+    send("long", 0, 1, Utils.utf8("😀😀 end"));
+    send("long", 0, 2, new byte[] {'a', 'a', 'a', 'a', 'a', 'a', -1});
+    List<JsonNode> records = all("long&cut=6");
+    assertThat(records.get(0).toString())
+        .endsWith("\"key\":\"k\",\"valueBase64\":\"YWFhYWFh\",\"valueSize\":7}");
+    assertThat(records.get(1).toString()).endsWith("\"value\":\"😀\",\"valueSize\":12}");
+    assertThat(json(http.get("/stream?topics=long&from=earliest&follow=false&cut=6&text=END")))
+        .isEqualTo(records.get(1));
+  }
+
+  private static Header header(String name, String value) {
+    return new RecordHeader(name, Utils.utf8(value));
+  }
+
+  private static JsonNode resend(String more) throws Exception {
+    String records =
+        IntStream.range(0, 4)
+            .mapToObj("{\"partition\": 1, \"offset\": %d}"::formatted)
+            .collect(Collectors.joining(","));
+    return json(http.send(
+            "POST",
+            "/records:resend",
+            "application/json",
+            "{\"topic\": \"dead\", \"records\": [%s], %s}".formatted(records, more)))
+        .get("records");
+  }
+
+  @Test
+  void deadLettersGoBackWithoutTheirHeadersAndOthersAreToldWhyNot() throws Exception {
+    send(
+        "dead",
+        1,
+        1,
+        new byte[] {-1, 0},
+        header("own", "1"),
+        header("__connect.errors.topic", "origin"),
+        header("__connect.errors.partition", "0"),
+        header("__connect.errors.exception.message", "bad"));
+    send("dead", 1, 2, null);
+    send("dead", 1, 3, new byte[0], header("__connect.errors.topic", "gone"));
+    JsonNode preview = resend("\"to\": \"origin\", \"dry_run\": true");
+    assertThat(preview.get(0).toString())
+        .endsWith("\"cause\":\"bad\",\"to\":{\"topic\":\"origin\",\"partition\":0}}");
+    assertThat(preview.at("/1/error").asText()).contains("do not say where");
+    assertThat(preview.at("/2/error").asText()).contains("gone, which is not there");
+    assertThat(preview.at("/3/error").asText()).isEqualTo("dead-1 has no record at offset 3");
+    assertThat(all("origin")).isEmpty();
+
+    assertThat(resend("\"to\": \"origin\"").at("/0/to/offset").asInt(-1)).isZero();
+    assertThat(all("origin&partition=0"))
+        .singleElement()
+        .asString()
+        .endsWith(
+            "\"key\":\"k\",\"valueBase64\":\"/wA=\",\"headers\":[{\"key\":\"own\",\"value\":\"1\"}]}");
+
+    resend("\"to\": \"same\"");
+    List<JsonNode> twice = all("dead");
+    twice.forEach(record -> ((ObjectNode) record).remove(List.of("offset", "timestamp")));
+    assertThat(twice.subList(0, 3)).isEqualTo(twice.subList(3, 6));
+  }
+}
