@@ -39,6 +39,9 @@
     <wire.version>7.2.2</wire.version>
     <okio.version>3.18.2</okio.version>
     <kotlin.version>2.0.21</kotlin.version>
+    <protobuf.version>4.33.2</protobuf.version>
+    <gson.version>2.13.2</gson.version>
+    <googletypes.version>2.63.1</googletypes.version>
     <re2j.version>1.8</re2j.version>
     <pcollections.version>5.0.0</pcollections.version>
     <jspecify.version>1.0.0</jspecify.version>
@@ -154,7 +157,7 @@
       <artifactId>pcollections</artifactId>
       <version>${pcollections.version}</version>
     </dependency>
-    <!-- For the schema registry, which needs nothing of it but the schemas themselves. -->
+    <!-- For the schema registry, which needs none of its file formats and their compressions. -->
     <dependency>
       <groupId>org.apache.avro</groupId>
       <artifactId>avro</artifactId>
@@ -211,6 +214,57 @@
         </exclusion>
       </exclusions>
     </dependency>
+    <!-- Records in Protobuf, to JSON and back. -->
+    <dependency>
+      <groupId>com.google.protobuf</groupId>
+      <artifactId>protobuf-java</artifactId>
+      <version>${protobuf.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>com.google.protobuf</groupId>
+      <artifactId>protobuf-java-util</artifactId>
+      <version>${protobuf.version}</version>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>com.google.code.gson</groupId>
+      <artifactId>gson</artifactId>
+      <version>${gson.version}</version>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <!-- google/type/*.proto, which schemas import without registering them. -->
+    <dependency>
+      <groupId>com.google.api.grpc</groupId>
+      <artifactId>proto-google-common-protos</artifactId>
+      <version>${googletypes.version}</version>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>com.networknt</groupId>
+      <artifactId>json-schema-validator</artifactId>
+      <version>${jsonschema.version}</version>
+      <exclusions>
+        <exclusion>
+          <groupId>com.fasterxml.jackson.dataformat</groupId>
+          <artifactId>jackson-dataformat-yaml</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
     <!-- Patterns that clients send: matched in linear time, whatever they are. -->
     <dependency>
       <groupId>com.google.re2j</groupId>
@@ -257,12 +311,6 @@
       <groupId>org.assertj</groupId>
       <artifactId>assertj-core</artifactId>
       <version>${assertj.version}</version>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>com.networknt</groupId>
-      <artifactId>json-schema-validator</artifactId>
-      <version>${jsonschema.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>

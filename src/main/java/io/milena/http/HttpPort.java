@@ -37,6 +37,7 @@ import io.milena.http.rest.ReassignmentsV3;
 import io.milena.http.rest.RecordsV3;
 import io.milena.http.rest.TopicsV2;
 import io.milena.http.schema.SchemaEndpoints;
+import io.milena.http.schema.SchemaStore;
 import io.milena.http.segments.SegmentEndpoints;
 import io.milena.http.stream.Feeds;
 import io.milena.http.stream.RemoteFeeds;
@@ -112,6 +113,7 @@ public final class HttpPort {
             system.scheduler(),
             node.listener());
     Bodies bodies = new Bodies();
+    SchemaStore schemas = new SchemaStore(node, apis);
     Topics topics = new Topics(node);
     RecordProducer producer = new RecordProducer(node, apis);
     GroupMembers members = new GroupMembers(node.metadata(), system.scheduler(), executor);
@@ -146,7 +148,7 @@ public final class HttpPort {
     whenReady.addAll(new TopicsV2(node, bodies, topics, producer).endpoints());
     whenReady.addAll(
         new ConsumersV2(node, members, bodies, feeds, system.scheduler(), executor).endpoints());
-    whenReady.addAll(new SchemaEndpoints(node, apis, bodies).endpoints());
+    whenReady.addAll(new SchemaEndpoints(schemas, bodies).endpoints());
     BooleanSupplier ready = onceReady(node);
     whenReady.forEach(endpoint -> endpoints.add(onceReady(endpoint, ready)));
     PeerLog log =

@@ -97,9 +97,13 @@ public final class Registration {
 
   private int id(String subject, SchemaContent content, Sent sent) {
     Registry.Ids ids = registry.ids(Subjects.context(subject));
-    Integer known = ids.ids().get(content);
+
     if (sent.id() < 0) {
-      return known == null ? ids.highest() + 1 : known;
+      return ids.with(SchemaGuid.of(content))
+          .filter(each -> each.content().equals(content))
+          .findFirst()
+          .map(Registry.Known::id)
+          .orElse(ids.highest() + 1);
     }
     Registry.Known other = ids.byId().get(sent.id());
     if (other != null && !other.content().hasSameText(content)) {

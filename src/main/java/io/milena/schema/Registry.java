@@ -3,16 +3,17 @@ package io.milena.schema;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.milena.schema.payload.Envelope;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.pcollections.HashTreePMap;
 import org.pcollections.HashTreePSet;
@@ -55,7 +56,7 @@ public record Registry(
    * @param guid of the content
    * @param places that have it, deleted ones among them
    */
-  public record Known(SchemaContent content, UUID guid, PSet<Place> places) {}
+  public record Known(int id, SchemaContent content, UUID guid, PSet<Place> places) {}
 
   /**
    * The ids of a context.
@@ -64,8 +65,13 @@ public record Registry(
    * @param textLength characters of all its schemas
    */
   public record Ids(
-      PMap<Integer, Known> byId, PMap<SchemaContent, Integer> ids, int highest, long textLength) {
+      PMap<Integer, Known> byId, PMap<UUID, PSet<Integer>> byGuid, int highest, long textLength) {
     static final Ids NONE = new Ids(HashTreePMap.empty(), HashTreePMap.empty(), 0, 0);
+
+    /** By their ids: an import may have brought a schema under several. */
+    Stream<Known> with(UUID guid) {
+      return byGuid.getOrDefault(guid, HashTreePSet.empty()).stream().sorted().map(byId::get);
+    }
 
     Ids plus(SchemaVersion version) {
       Known known = byId.get(version.id());
@@ -74,8 +80,8 @@ public record Registry(
       PSet<Place> places = known == null ? HashTreePSet.empty() : known.places();
       Place place = new Place(version.subject(), version.version());
       return new Ids(
-          byId.plus(version.id(), new Known(content, guid, places.plus(place))),
-          ids.containsKey(content) ? ids : ids.plus(content, version.id()),
+          byId.plus(version.id(), new Known(version.id(), content, guid, places.plus(place))),
+          byGuid.plus(guid, byGuid.getOrDefault(guid, HashTreePSet.empty()).plus(version.id())),
           Math.max(highest, version.id()),
           textLength + (known == null ? content.text().length() : 0));
     }
@@ -86,17 +92,17 @@ public record Registry(
         return this;
       }
       PSet<Place> left = known.places().minus(new Place(version.subject(), version.version()));
+      PSet<Integer> twins =
+          byGuid.getOrDefault(known.guid(), HashTreePSet.empty()).minus(known.id());
       return left.isEmpty()
           ? new Ids(
               byId.minus(version.id()),
-              Objects.equals(ids.get(known.content()), version.id())
-                  ? ids.minus(known.content())
-                  : ids,
+              twins.isEmpty() ? byGuid.minus(known.guid()) : byGuid.plus(known.guid(), twins),
               highest,
               textLength - known.content().text().length())
           : new Ids(
-              byId.plus(version.id(), new Known(known.content(), known.guid(), left)),
-              ids,
+              byId.plus(version.id(), new Known(known.id(), known.content(), known.guid(), left)),
+              byGuid,
               highest,
               textLength);
     }
@@ -243,16 +249,20 @@ public record Registry(
     return Optional.ofNullable(ids(context).byId().get(id));
   }
 
+  /** The schema that a key or value names; by a GUID, from any context, the default one first. */
+  public Optional<Known> schema(Envelope envelope) {
+    UUID guid = envelope.guid();
+    return guid == null
+        ? schema(Subjects.DEFAULT_CONTEXT, envelope.id())
+        : Optional.ofNullable(ids(guid).firstEntry())
+            .flatMap(first -> schema(first.getKey(), first.getValue()));
+  }
+
   /** The id that a GUID's schema has in each context that has it. */
   public SortedMap<String, Integer> ids(UUID guid) {
     SortedMap<String, Integer> found = new TreeMap<>();
     contexts.forEach((context, ids) ->
-        ids.byId()
-            .forEach((id, known) -> {
-              if (known.guid().equals(guid)) {
-                found.putIfAbsent(context, id);
-              }
-            }));
+        ids.with(guid).findFirst().ifPresent(known -> found.put(context, known.id())));
     return found;
   }
 

@@ -3,21 +3,23 @@ package io.milena.schema;
 import io.milena.schema.type.InvalidSchemaException;
 import io.milena.schema.type.ParsedSchema;
 import io.milena.schema.type.Referred;
-import java.util.LinkedHashMap;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
+import java.util.Set;
 
 /** Reads schemas, with those of the registry that they refer to. */
-final class Schemas {
+public final class Schemas {
 
   private static final int REFERENCES_DEEP_MAX = 100;
+  private static final int REFERENCES_MAX = 1_000;
 
   /** Characters of all schemas that one refers to. */
   private static final int REFERRED_MAX = 4_000_000;
 
   private final Registry registry;
 
-  Schemas(Registry registry) {
+  public Schemas(Registry registry) {
     this.registry = registry;
   }
 
@@ -28,10 +30,9 @@ final class Schemas {
    * @throws RegistryException when it is none, or refers to what is not there
    */
   ParsedSchema parse(SchemaContent content, boolean isNew) {
-    Map<Registry.Place, Referred> referred = new LinkedHashMap<>();
-    collect(content, referred, 0);
+
     try {
-      return ParsedSchema.of(content.type(), content.text(), List.copyOf(referred.values()), isNew);
+      return ParsedSchema.of(content.type(), content.text(), referred(content), isNew);
     } catch (InvalidSchemaException wrong) {
       throw new RegistryException(
           RegistryException.INVALID_SCHEMA,
@@ -39,22 +40,38 @@ final class Schemas {
     }
   }
 
-  /** What others refer to comes before them, and once. */
-  private void collect(SchemaContent content, Map<Registry.Place, Referred> referred, int depth) {
+  /**
+   * All that a schema refers to, each behind what it refers to itself, and once.
+   *
+   * @throws RegistryException when something is not there, or it is too much
+   */
+  public List<Referred> referred(SchemaContent content) {
+    List<Referred> referred = new ArrayList<>();
+    collect(content, new HashSet<>(), referred, 0);
+    if (referred.stream().mapToLong(each -> each.text().length()).sum() > REFERRED_MAX) {
+      throw tooMuch(REFERRED_MAX + " characters");
+    }
+    return referred;
+  }
+
+  private void collect(
+      SchemaContent content, Set<Registry.Place> seen, List<Referred> referred, int depth) {
+    if (depth > REFERENCES_DEEP_MAX || seen.size() > REFERENCES_MAX) {
+      throw tooMuch("%d schemas, or %d levels".formatted(REFERENCES_MAX, REFERENCES_DEEP_MAX));
+    }
     for (SchemaReference each : content.references()) {
       SchemaVersion version = registry.referred(each);
-      Registry.Place place = new Registry.Place(version.subject(), version.version());
-      // A log that others have written may have circles.
-      if (!referred.containsKey(place) && depth < REFERENCES_DEEP_MAX) {
-        collect(version.content(), referred, depth + 1);
-        referred.putIfAbsent(place, new Referred(each.name(), version.content().text()));
-        if (referred.values().stream().mapToLong(one -> one.text().length()).sum() > REFERRED_MAX) {
-          throw new RegistryException(
-              RegistryException.INVALID_SCHEMA,
-              "Invalid schema: what it refers to has more than %d characters"
-                  .formatted(REFERRED_MAX));
-        }
+      // Imports, and logs that others have written, may have circles.
+      if (seen.add(new Registry.Place(version.subject(), version.version()))) {
+        collect(version.content(), seen, referred, depth + 1);
+        referred.add(new Referred(each.name(), version.content().text()));
       }
     }
+  }
+
+  private static RegistryException tooMuch(String limit) {
+    return new RegistryException(
+        RegistryException.INVALID_SCHEMA,
+        "Invalid schema: what it refers to has more than " + limit);
   }
 }

@@ -8,8 +8,6 @@ import io.milena.http.Bodies;
 import io.milena.http.Endpoint;
 import io.milena.http.Exchange;
 import io.milena.http.HttpFailure;
-import io.milena.http.HttpNode;
-import io.milena.http.KafkaApis;
 import io.milena.schema.Administration;
 import io.milena.schema.Decision;
 import io.milena.schema.Registration;
@@ -47,11 +45,8 @@ public final class SchemaEndpoints {
   private final SchemaStore store;
   private final Bodies bodies;
 
-  /**
-   * @param apis as this node
-   */
-  public SchemaEndpoints(HttpNode node, KafkaApis apis, Bodies bodies) {
-    this.store = new SchemaStore(node, apis);
+  public SchemaEndpoints(SchemaStore store, Bodies bodies) {
+    this.store = store;
     this.bodies = bodies;
   }
 

@@ -9,6 +9,7 @@ import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.schema.Change;
+import io.milena.schema.Codecs;
 import io.milena.schema.Decision;
 import io.milena.schema.Registry;
 import io.milena.schema.RegistryException;
@@ -39,7 +40,7 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.jspecify.annotations.Nullable;
 
 /** The registry as endpoints see it: questions are answered from memory, changes go to the log. */
-final class SchemaStore {
+public final class SchemaStore {
 
   /** Requests that wait for a thread, for questions and for changes. */
   private static final int WAITING_MAX = 500;
@@ -54,6 +55,7 @@ final class SchemaStore {
   private final HttpNode node;
   private final KafkaApis apis;
   private final SchemaLog log;
+  private final Codecs codecs;
 
   /** Schemas can take seconds to be compared: not on threads that others wait for. */
   private final Executor questions = threads(THREADS);
@@ -61,10 +63,25 @@ final class SchemaStore {
   /** Two changes that were decided at once would only be in each other's way. */
   private final Executor changes = threads(1);
 
-  SchemaStore(HttpNode node, KafkaApis apis) {
+  public SchemaStore(HttpNode node, KafkaApis apis) {
     this.node = node;
     this.apis = apis;
     this.log = new SchemaLog(apis, node.metadata());
+    this.codecs = new Codecs(node.clock());
+  }
+
+  /** What has been read so far. */
+  Registry known() {
+    return log.state().registry();
+  }
+
+  /** Completes once all that is registered now is {@link #known}. */
+  CompletionStage<Void> current() {
+    return log.loaded().thenCompose(_ -> log.catchUp());
+  }
+
+  Codecs codecs() {
+    return codecs;
   }
 
   private static Executor threads(int count) {

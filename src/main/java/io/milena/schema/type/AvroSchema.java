@@ -8,7 +8,7 @@ import org.apache.avro.Schema;
 import org.apache.avro.SchemaCompatibility;
 
 /** A schema of Avro's. */
-record AvroSchema(Schema schema, String text) implements ParsedSchema {
+public record AvroSchema(Schema schema, String text) implements ParsedSchema {
 
   @SuppressWarnings("deprecation") // Nothing else writes a schema without what it refers to.
   static AvroSchema parse(String text, List<Referred> referred, boolean isNew)

@@ -1,10 +1,8 @@
 package io.milena.schema.type;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.SerializationFeature;
-import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import java.net.URI;
 import java.net.URLDecoder;
@@ -19,16 +17,11 @@ import java.util.Set;
  * A JSON Schema of any draft. What it refers to is looked for in itself and among the schemas that
  * it was registered with, and never fetched.
  */
-record JsonSchema(JsonNode root, String text, List<JsonSchema.Document> referred)
+public record JsonSchema(JsonNode root, String text, List<JsonSchema.Document> referred)
     implements ParsedSchema {
 
   private static final JsonMapper JSON =
-      JsonMapper.builder()
-          .enable(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
-          .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
-          .enable(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS)
-          .disable(JsonNodeFeature.STRIP_TRAILING_BIGDECIMAL_ZEROES)
-          .build();
+      JsonMapper.builder().enable(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS).build();
 
   private static final Set<String> TYPES =
       Set.of("string", "number", "integer", "object", "array", "boolean", "null");
@@ -63,7 +56,7 @@ record JsonSchema(JsonNode root, String text, List<JsonSchema.Document> referred
    *
    * @param name by which they call it
    */
-  record Document(String name, JsonNode root) {}
+  public record Document(String name, JsonNode root) {}
 
   /** A schema within a document, by which its own references are understood. */
   record Part(JsonNode schema, Document document) {}
@@ -84,7 +77,7 @@ record JsonSchema(JsonNode root, String text, List<JsonSchema.Document> referred
 
   private static JsonNode read(String text) throws InvalidSchemaException {
     try {
-      JsonNode root = JSON.readTree(text);
+      JsonNode root = ExactJson.read(text);
       if (root.isObject() || root.isBoolean()) {
         return root;
       }
@@ -208,7 +201,7 @@ record JsonSchema(JsonNode root, String text, List<JsonSchema.Document> referred
     return Optional.empty();
   }
 
-  private static String id(JsonNode schema) {
+  static String id(JsonNode schema) {
     return schema.path("$id").asText(schema.path("id").asText("")).replaceFirst("#$", "");
   }
 

@@ -3,7 +3,7 @@ package io.milena.schema.type;
 import java.util.List;
 
 /** A schema that was read, with those that it refers to. Immutable. */
-public interface ParsedSchema {
+public sealed interface ParsedSchema permits AvroSchema, JsonSchema, ProtobufSchema {
 
   /** What can be read. */
   List<String> TYPES = List.of("JSON", "PROTOBUF", "AVRO");

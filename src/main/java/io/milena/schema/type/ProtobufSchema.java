@@ -1,5 +1,6 @@
 package io.milena.schema.type;
 
+import com.google.protobuf.Descriptors.FileDescriptor;
 import com.squareup.wire.schema.Location;
 import com.squareup.wire.schema.internal.parser.EnumElement;
 import com.squareup.wire.schema.internal.parser.FieldElement;
@@ -8,7 +9,6 @@ import com.squareup.wire.schema.internal.parser.OneOfElement;
 import com.squareup.wire.schema.internal.parser.ProtoFileElement;
 import com.squareup.wire.schema.internal.parser.ProtoParser;
 import com.squareup.wire.schema.internal.parser.TypeElement;
-import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HashSet;
 import java.util.List;
@@ -24,16 +24,9 @@ import java.util.stream.Stream;
  *
  * @param types messages and enums of the file and of those that it imports, by full name
  */
-record ProtobufSchema(
+public record ProtobufSchema(
     ProtoFileElement file, String text, List<Referred> referred, Map<String, TypeElement> types)
     implements ParsedSchema {
-
-  /** Files that every client has. */
-  private static final List<String> KNOWN_FILES =
-      List.of("google/protobuf/", "google/type/", "confluent/");
-
-  private static final List<String> KNOWN_PACKAGES =
-      List.of("google.protobuf.", "google.type.", "confluent.");
 
   private static final int NUMBER_MAX = (1 << 29) - 1;
 
@@ -42,6 +35,10 @@ record ProtobufSchema(
     String source = source(text);
     ProtoFileElement file = read(source);
     Map<String, TypeElement> types = new TreeMap<>();
+    for (String each : imports(file)) {
+      ProtobufImports.builtIn(each)
+          .ifPresent(known -> index(prefix(known), known.getTypes(), types));
+    }
     for (Referred each : referred) {
       ProtoFileElement imported = read(source(each.text()));
       index(prefix(imported), imported.getTypes(), types);
@@ -65,12 +62,33 @@ record ProtobufSchema(
     return ProtobufDescriptorReader.text(descriptor);
   }
 
-  private static ProtoFileElement read(String text) throws InvalidSchemaException {
+  static ProtoFileElement read(String text) throws InvalidSchemaException {
     try {
       return ProtoParser.Companion.parse(Location.get("schema.proto"), text);
     } catch (IllegalStateException | IllegalArgumentException | IndexOutOfBoundsException wrong) {
       throw new InvalidSchemaException(String.valueOf(wrong.getMessage()));
     }
+  }
+
+  /** Names of the files that one imports, those last that it passes on. */
+  static List<String> imports(ProtoFileElement file) {
+    return Stream.concat(file.getImports().stream(), file.getPublicImports().stream()).toList();
+  }
+
+  /** One of the files that this imports, directly or not. */
+  ProtobufSchema imported(String source) throws InvalidSchemaException {
+    return parse(source, List.of(), false).knowing(types);
+  }
+
+  private ProtobufSchema knowing(Map<String, TypeElement> others) {
+    Map<String, TypeElement> all = new TreeMap<>(others);
+    all.putAll(types);
+    return new ProtobufSchema(file, text, referred, all);
+  }
+
+  /** The file as Protobuf's library needs it for reading and writing messages. */
+  public FileDescriptor descriptor() throws InvalidSchemaException {
+    return new ProtobufImports(this).link();
   }
 
   private static String prefix(ProtoFileElement file) {
@@ -127,9 +145,7 @@ record ProtobufSchema(
   }
 
   private Optional<String> known(String name) {
-    return types.containsKey(name) || KNOWN_PACKAGES.stream().anyMatch(name::startsWith)
-        ? Optional.of(name)
-        : Optional.empty();
+    return types.containsKey(name) ? Optional.of(name) : Optional.empty();
   }
 
   boolean isEnum(String fullName) {
@@ -138,10 +154,8 @@ record ProtobufSchema(
 
   private void check() throws InvalidSchemaException {
     Set<String> names = referred.stream().map(Referred::name).collect(Collectors.toSet());
-    List<String> imports = new ArrayList<>(file.getImports());
-    imports.addAll(file.getPublicImports());
-    for (String each : imports) {
-      if (!names.contains(each) && KNOWN_FILES.stream().noneMatch(each::startsWith)) {
+    for (String each : imports(file)) {
+      if (!names.contains(each) && !ProtobufImports.isBuiltIn(each)) {
         throw new InvalidSchemaException(each + " is imported, but not among the references");
       }
     }

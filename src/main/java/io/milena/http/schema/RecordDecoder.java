@@ -1,0 +1,74 @@
+package io.milena.http.schema;
+
+import io.milena.http.Client;
+import io.milena.schema.Registry;
+import io.milena.schema.payload.Envelope;
+import io.milena.schema.payload.InvalidPayloadException;
+import java.nio.ByteBuffer;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import org.apache.kafka.common.header.Header;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Shows keys and values by the schemas that they name. It only reads: {@code _schemas} is not
+ * created. Any thread.
+ */
+public final class RecordDecoder {
+
+  private final SchemaStore store;
+
+  /**
+   * A key or value that was understood.
+   *
+   * @param id of its schema
+   * @param type AVRO, PROTOBUF or JSON
+   * @param json one valid value on one line, whose integers have all their digits
+   */
+  public record Decoded(int id, String type, String json) {}
+
+  public RecordDecoder(SchemaStore store) {
+    this.store = store;
+  }
+
+  /**
+   * Completes once this node knows the schemas that are registered now; it learns of later ones by
+   * itself. It never fails: where they cannot be read within seconds, records stay as they are.
+   */
+  public CompletionStage<Void> ready() {
+    return store.current().exceptionally(_ -> null);
+  }
+
+  /**
+   * Decodes from memory, in time and space bounded by the size of the bytes and of their schema.
+   *
+   * @param bytes from position to limit, which stay as they are
+   * @param headers of the record, which may name the schema
+   * @return empty for what names no schema, or one that is unknown or hidden from the client, or
+   *     cannot be read by it
+   */
+  public Optional<Decoded> decode(
+      Client client, @Nullable ByteBuffer bytes, Header[] headers, boolean isKey) {
+    try {
+      return Optional.ofNullable(bytes)
+          .flatMap(present -> Envelope.of(present, headers, isKey))
+          .flatMap(envelope -> decode(client, envelope));
+    } catch (InvalidPayloadException _) {
+      return Optional.empty();
+    }
+  }
+
+  private Optional<Decoded> decode(Client client, Envelope envelope) {
+    Registry registry = store.known();
+    return registry
+        .schema(envelope)
+        .filter(known ->
+            known.places().stream()
+                .anyMatch(each -> SchemaRequest.isVisible(client, each.subject())))
+        .map(known ->
+            new Decoded(
+                known.id(),
+                known.content().type(),
+                envelope.open(store.codecs().of(registry, known.content())).json()));
+  }
+}

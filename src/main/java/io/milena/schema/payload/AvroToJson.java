@@ -1,0 +1,169 @@
+package io.milena.schema.payload;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.io.Writer;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import org.apache.avro.AvroRuntimeException;
+import org.apache.avro.Schema;
+import org.apache.avro.io.BinaryDecoder;
+import org.apache.avro.io.DecoderFactory;
+
+/**
+ * Writes what Avro's decoder reads in Avro's JSON encoding. The library's own reader would build
+ * objects first, as many and as deep as the payload claims.
+ */
+final class AvroToJson {
+
+  private static final JsonFactory JSON = new JsonFactory();
+
+  /** A byte that is no letter takes six characters. */
+  private static final int ESCAPED = 6;
+
+  private final BinaryDecoder in;
+  private final JsonGenerator out;
+  private final Budget budget;
+
+  private AvroToJson(byte[] payload, JsonGenerator out) {
+    this.in = DecoderFactory.get().binaryDecoder(payload, null);
+    this.out = out;
+    this.budget = new Budget(payload.length);
+  }
+
+  static void convert(Schema schema, byte[] payload, Writer json) {
+    try (JsonGenerator out = JSON.createGenerator(json)) {
+      new AvroToJson(payload, out).whole(schema);
+    } catch (IOException impossible) {
+      throw new UncheckedIOException(impossible);
+    }
+  }
+
+  private void whole(Schema schema) {
+    try {
+      if (schema.getType() == Schema.Type.BYTES) {
+        // Confluent's serializers write these without their length.
+        bytes(in.remainingBytes());
+      } else {
+        value(schema);
+      }
+      if (!in.isEnd()) {
+        throw new InvalidPayloadException(in.remainingBytes() + " bytes are left over at its end");
+      }
+    } catch (IOException
+        | AvroRuntimeException
+        | UnsupportedOperationException
+        | InvalidPayloadException wrong) {
+      String place = out.getOutputContext().pathAsPointer().toString();
+      throw new InvalidPayloadException(
+          (wrong instanceof EOFException ? "it ends too early" : wrong.getMessage())
+              + (place.isEmpty() ? "" : ", at " + place));
+    }
+  }
+
+  private void value(Schema schema) throws IOException {
+    budget.spend(Budget.VALUE);
+    switch (schema.getType()) {
+      case NULL -> out.writeNull();
+      case BOOLEAN -> out.writeBoolean(truth());
+      case INT -> out.writeNumber(in.readInt());
+      case LONG -> out.writeNumber(in.readLong());
+      case FLOAT -> out.writeNumber(in.readFloat());
+      case DOUBLE -> out.writeNumber(in.readDouble());
+      case STRING -> out.writeString(paid(text()));
+      case BYTES -> bytes(in.readLong());
+      case FIXED -> bytes(schema.getFixedSize());
+      case ENUM -> out.writeString(paid(chosen(schema.getEnumSymbols(), in.readEnum())));
+      case UNION -> branch(chosen(schema.getTypes(), in.readIndex()));
+      case RECORD -> record(schema);
+      case ARRAY -> array(schema.getElementType());
+      case MAP -> map(schema.getValueType());
+    }
+  }
+
+  private void branch(Schema branch) throws IOException {
+    if (branch.getType() == Schema.Type.NULL) {
+      out.writeNull();
+    } else {
+      out.writeStartObject();
+      field(branch.getFullName(), branch);
+      out.writeEndObject();
+    }
+  }
+
+  private void record(Schema schema) throws IOException {
+    budget.enter();
+    out.writeStartObject();
+    for (Schema.Field each : schema.getFields()) {
+      field(each.name(), each.schema());
+    }
+    out.writeEndObject();
+    budget.leave();
+  }
+
+  private void array(Schema elements) throws IOException {
+    budget.enter();
+    out.writeStartArray();
+    for (long left = in.readArrayStart(); left > 0; left = left > 1 ? left - 1 : in.arrayNext()) {
+      value(elements);
+    }
+    out.writeEndArray();
+    budget.leave();
+  }
+
+  private void map(Schema values) throws IOException {
+    budget.enter();
+    out.writeStartObject();
+    for (long left = in.readMapStart(); left > 0; left = left > 1 ? left - 1 : in.mapNext()) {
+      field(text(), values);
+    }
+    out.writeEndObject();
+    budget.leave();
+  }
+
+  private void field(String name, Schema schema) throws IOException {
+    out.writeFieldName(paid(name));
+    value(schema);
+  }
+
+  private String paid(String text) {
+    budget.spend(text.length());
+    return text;
+  }
+
+  private boolean truth() throws IOException {
+    return chosen(List.of(false, true), take(1)[0]);
+  }
+
+  private String text() throws IOException {
+    return JsonCodec.text(ByteBuffer.wrap(take(in.readLong())));
+  }
+
+  private void bytes(long count) throws IOException {
+    byte[] bytes = take(count);
+    budget.spend(count * ESCAPED);
+    out.writeString(new String(bytes, StandardCharsets.ISO_8859_1));
+  }
+
+  private byte[] take(long count) throws IOException {
+    if (count < 0 || count > in.remainingBytes()) {
+      throw new InvalidPayloadException(
+          "it claims %d bytes where %d are left".formatted(count, in.remainingBytes()));
+    }
+    byte[] bytes = new byte[(int) count];
+    in.readFixed(bytes);
+    return bytes;
+  }
+
+  private static <T> T chosen(List<T> choices, int index) {
+    if (index < 0 || index >= choices.size()) {
+      throw new InvalidPayloadException(
+          "it has choice %d where there are %d".formatted(index, choices.size()));
+    }
+    return choices.get(index);
+  }
+}

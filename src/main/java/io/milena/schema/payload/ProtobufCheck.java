@@ -1,0 +1,186 @@
+package io.milena.schema.payload;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.google.protobuf.Any;
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.Descriptors.Descriptor;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.DiscardUnknownFieldsParser;
+import com.google.protobuf.TypeRegistry;
+import com.google.protobuf.WireFormat;
+import io.milena.schema.type.ExactJson;
+import java.io.IOException;
+import java.util.BitSet;
+import java.util.Map;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Looks a message through before Protobuf's library builds it, which takes a hundred times the
+ * bytes of empty messages, and takes a field of the wrong type for one that it does not know.
+ * Numbers that the schema lacks pass, as Protobuf wants it.
+ */
+final class ProtobufCheck {
+
+  /** What an object of the library's takes, in bytes. */
+  private static final int MESSAGE = 160;
+
+  private static final int FIELD = 32;
+
+  private static final String ANY = "google.protobuf.Any";
+  private static final Pattern WRAPPER =
+      Pattern.compile("google\\.protobuf\\.(U?Int..|Float|Double)Value");
+
+  private final TypeRegistry types;
+  private final Budget budget;
+
+  /**
+   * @param size of what is looked at, in bytes
+   */
+  ProtobufCheck(TypeRegistry types, int size) {
+    this.types = types;
+    this.budget = new Budget(size);
+  }
+
+  /** Reads a message up to the stream's limit. */
+  void message(Descriptor type, CodedInputStream in) throws IOException {
+    budget.enter();
+    budget.spend(MESSAGE);
+    BitSet seen = new BitSet();
+    if (type.getFullName().equals(ANY)) {
+      any(in);
+    }
+    for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+      FieldDescriptor field = type.findFieldByNumber(WireFormat.getTagFieldNumber(tag));
+      if (field == null) {
+        int begin = in.getTotalBytesRead();
+        skip(tag, in);
+        boolean isGroup = WireFormat.getTagWireType(tag) == WireFormat.WIRETYPE_START_GROUP;
+        budget.spend(MESSAGE * (isGroup ? (long) in.getTotalBytesRead() - begin : 1));
+      } else {
+        seen.set(field.getIndex());
+        field(field, WireFormat.getTagWireType(tag), in);
+      }
+    }
+    for (FieldDescriptor each : type.getFields()) {
+      budget.spend((long) Budget.VALUE + each.getJsonName().length());
+      if (each.isRequired() && !seen.get(each.getIndex())) {
+        throw new InvalidPayloadException(each.getFullName() + " is required, and missing");
+      }
+    }
+    budget.leave();
+  }
+
+  private void any(CodedInputStream in) throws IOException {
+    Any any = DiscardUnknownFieldsParser.wrap(Any.parser()).parseFrom(in);
+    budget.spend(any.getValue().size());
+    Descriptor held = held(any.getTypeUrl());
+    if (held != null) {
+      message(held, any.getValue().newCodedInput());
+    }
+  }
+
+  private @Nullable Descriptor held(String url) {
+    return types.find(url.substring(url.lastIndexOf('/') + 1));
+  }
+
+  private static void skip(int tag, CodedInputStream in) throws IOException {
+    if (!in.skipField(tag)) {
+      throw new InvalidPayloadException("a group ends that has not begun");
+    }
+  }
+
+  private void field(FieldDescriptor field, int wireType, CodedInputStream in) throws IOException {
+    if (wireType == field.getLiteType().getWireType()) {
+      value(field, in);
+    } else if (field.isPackable() && wireType == WireFormat.WIRETYPE_LENGTH_DELIMITED) {
+      int outer = in.pushLimit(in.readRawVarint32());
+      while (!in.isAtEnd()) {
+        value(field, in);
+      }
+      in.popLimit(outer);
+    } else {
+      throw new InvalidPayloadException(
+          "%s is not written as %s".formatted(field.getFullName(), field.getType()));
+    }
+  }
+
+  private void value(FieldDescriptor field, CodedInputStream in) throws IOException {
+    budget.spend(FIELD);
+    switch (field.getType()) {
+      case MESSAGE -> {
+        int outer = in.pushLimit(in.readRawVarint32());
+        message(field.getMessageType(), in);
+        in.popLimit(outer);
+      }
+      case STRING ->
+          budget.spend(
+              (field.needsUtf8Check() ? in.readStringRequireUtf8() : in.readString()).length());
+      case ENUM -> {
+        var constant = field.getEnumType().findValueByNumber(in.readEnum());
+        budget.spend(constant == null ? MESSAGE : constant.getName().length());
+      }
+      default -> skip(field.getNumber() << 3 | field.getLiteType().getWireType(), in);
+    }
+  }
+
+  /**
+   * Looks at the JSON of a message: numbers may be in quotes there, where nobody has seen how large
+   * they are.
+   */
+  void json(Descriptor type, JsonNode value) {
+    budget.enter();
+    budget.spend(MESSAGE + (long) Budget.VALUE * type.getFields().size());
+    Descriptor held = type.getFullName().equals(ANY) ? held(value.path("@type").asText()) : null;
+    if (held != null) {
+      json(held, held.getFullName().equals(ANY) || isWrapper(held) ? value.path("value") : value);
+    } else if (isWrapper(type)) {
+      type.getFields().forEach(each -> json(each, value));
+    } else {
+      for (FieldDescriptor each : type.getFields()) {
+        json(each, value.path(each.getName()));
+        if (!each.getJsonName().equals(each.getName())) {
+          json(each, value.path(each.getJsonName()));
+        }
+      }
+    }
+    budget.leave();
+  }
+
+  private static boolean isWrapper(Descriptor type) {
+    return WRAPPER.matcher(type.getFullName()).matches();
+  }
+
+  private void json(FieldDescriptor field, JsonNode value) {
+    if (value.isArray()) {
+      value.forEach(each -> json(field, each));
+    } else if (field.isMapField()) {
+      for (Map.Entry<String, JsonNode> each : value.properties()) {
+        json(
+            field.getMessageType(),
+            JsonNodeFactory.instance
+                .objectNode()
+                .put("key", each.getKey())
+                .set("value", each.getValue()));
+      }
+    } else if (!value.isMissingNode()) {
+      switch (field.getJavaType()) {
+        case MESSAGE -> json(field.getMessageType(), value);
+        case INT, LONG, FLOAT, DOUBLE -> number(field, value, JsonCodec.NOT_FINITE::contains);
+        case ENUM ->
+            number(field, value, name -> field.getEnumType().findValueByName(name) != null);
+        case BOOLEAN, STRING, BYTE_STRING -> {}
+      }
+    }
+  }
+
+  private static void number(FieldDescriptor field, JsonNode value, Predicate<String> isName) {
+    if (value.isTextual()
+        && !isName.test(value.asText())
+        && !ExactJson.isModestNumber(value.asText())) {
+      throw new InvalidPayloadException("%s cannot be %s".formatted(field.getFullName(), value));
+    }
+  }
+}

@@ -1,0 +1,128 @@
+package io.milena.schema.payload;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.Descriptors.Descriptor;
+import com.google.protobuf.Descriptors.FileDescriptor;
+import com.google.protobuf.DynamicMessage;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.TypeRegistry;
+import com.google.protobuf.UninitializedMessageException;
+import com.google.protobuf.util.JsonFormat;
+import java.io.IOException;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.apache.kafka.common.utils.Utils;
+import org.apache.kafka.common.utils.internals.ByteUtils;
+
+/**
+ * Payloads of a Protobuf message.
+ *
+ * @param types what an {@code Any} can hold: the messages of the file and of those that it imports
+ */
+record ProtobufCodec(Descriptor type, TypeRegistry types) implements Codec {
+
+  private static final int VARINT_BYTES_MAX = 5;
+
+  static ProtobufCodec of(FileDescriptor file) {
+    if (file.getMessageTypes().isEmpty()) {
+      throw new InvalidPayloadException("its schema has no message");
+    }
+    return new ProtobufCodec(
+        file.getMessageTypes().getFirst(),
+        TypeRegistry.newBuilder().add(file.getMessageTypes()).build());
+  }
+
+  @Override
+  public String name() {
+    return type.getFullName();
+  }
+
+  @Override
+  public Codec message(String name) {
+    FileDescriptor file = type.getFile();
+    return Stream.of(name, file.getPackage() + "." + name)
+        .map(types::find)
+        .filter(each -> each != null && each.getFile().equals(file))
+        .findFirst()
+        .map(each -> new ProtobufCodec(each, types))
+        .orElseThrow(() ->
+            new InvalidPayloadException(
+                "the schema has no message %s, but %s"
+                    .formatted(
+                        name, file.getMessageTypes().stream().map(Descriptor::getName).toList())));
+  }
+
+  /**
+   * Reads which message is meant: a count, then as many indexes, each within the last. None is the
+   * first message.
+   */
+  ProtobufCodec at(ByteBuffer in) {
+    try {
+      List<Descriptor> choices = type.getFile().getMessageTypes();
+      Descriptor chosen = choices.getFirst();
+      for (int left = in.hasRemaining() ? ByteUtils.readVarint(in) : 0; left != 0; left--) {
+        chosen = choices.get(ByteUtils.readVarint(in));
+        choices = chosen.getNestedTypes();
+      }
+      return new ProtobufCodec(chosen, types);
+    } catch (BufferUnderflowException | IllegalArgumentException | IndexOutOfBoundsException _) {
+      throw new InvalidPayloadException("its message indexes name no message of the schema");
+    }
+  }
+
+  /** What {@link #at} reads. */
+  byte[] indexes() {
+    List<Integer> path = new ArrayList<>();
+    for (Descriptor each = type; each != null; each = each.getContainingType()) {
+      path.addFirst(each.getIndex());
+    }
+    if (!path.equals(List.of(0))) {
+      path.addFirst(path.size());
+    }
+    ByteBuffer out = ByteBuffer.allocate(path.size() * VARINT_BYTES_MAX);
+    path.forEach(each -> ByteUtils.writeVarint(each, out));
+    return Utils.toArray(out.flip());
+  }
+
+  @Override
+  public String toJson(byte[] payload) {
+    validate(payload);
+    try {
+      return JsonFormat.printer()
+          .usingTypeRegistry(types)
+          .alwaysPrintFieldsWithNoPresence()
+          .omittingInsignificantWhitespace()
+          .print(DynamicMessage.parseFrom(type, payload));
+    } catch (InvalidProtocolBufferException | RuntimeException wrong) {
+      // Such as a time beyond the year 9999, or a message that only has the name of one of
+      // Google's.
+      throw new InvalidPayloadException(String.valueOf(wrong.getMessage()));
+    }
+  }
+
+  @Override
+  public byte[] fromJson(String json) {
+    try {
+      JsonNode value = JsonCodec.tree(json);
+      new ProtobufCheck(types, json.length()).json(type, value);
+      DynamicMessage.Builder message = DynamicMessage.newBuilder(type);
+      JsonFormat.parser().usingTypeRegistry(types).merge(json, message);
+      return message.build().toByteArray();
+    } catch (InvalidProtocolBufferException | UninitializedMessageException wrong) {
+      throw new InvalidPayloadException(String.valueOf(wrong.getMessage()));
+    }
+  }
+
+  @Override
+  public void validate(byte[] payload) {
+    try {
+      new ProtobufCheck(types, payload.length).message(type, CodedInputStream.newInstance(payload));
+    } catch (IOException wrong) {
+      throw new InvalidPayloadException(String.valueOf(wrong.getMessage()));
+    }
+  }
+}

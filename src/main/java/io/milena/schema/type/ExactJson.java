@@ -1,0 +1,80 @@
+package io.milena.schema.type;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.StreamReadConstraints;
+import com.fasterxml.jackson.core.exc.StreamConstraintsException;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import java.math.BigDecimal;
+
+/**
+ * Reads JSON of strangers: numbers keep every digit, and what would be dear to hold or to compute
+ * with is refused.
+ */
+public final class ExactJson {
+
+  /** Arithmetic with 1e999999999 takes hours. */
+  private static final int EXPONENT_MAX = 1_000;
+
+  private static final int DEPTH_MAX = 500;
+
+  /** A tree of so many takes up to 25 MB. */
+  private static final int TOKENS_MAX = 500_000;
+
+  private static final JsonMapper JSON =
+      JsonMapper.builder(
+              JsonFactory.builder()
+                  .streamReadConstraints(
+                      StreamReadConstraints.builder()
+                          .maxNestingDepth(DEPTH_MAX)
+                          .maxTokenCount(TOKENS_MAX)
+                          .build())
+                  .build())
+          .enable(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
+          .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
+          .disable(JsonNodeFeature.STRIP_TRAILING_BIGDECIMAL_ZEROES)
+          .build();
+
+  private ExactJson() {}
+
+  /** The one value that a text is. */
+  public static JsonNode read(String text) throws JsonProcessingException {
+    try {
+      JsonNode value = JSON.readValue(text, JsonNode.class);
+      checkNumbers(value);
+      return value;
+    } catch (NumberFormatException _) {
+      throw outOfRange();
+    }
+  }
+
+  /** Whether a text is a number that is cheap to compute with. */
+  public static boolean isModestNumber(String text) {
+    try {
+      return text.length() <= StreamReadConstraints.DEFAULT_MAX_NUM_LEN
+          && isModest(new BigDecimal(text));
+    } catch (NumberFormatException _) {
+      return false;
+    }
+  }
+
+  private static boolean isModest(BigDecimal number) {
+    return Math.abs((long) number.scale()) <= EXPONENT_MAX;
+  }
+
+  private static void checkNumbers(JsonNode value) throws JsonProcessingException {
+    if (value.isBigDecimal() && !isModest(value.decimalValue())) {
+      throw outOfRange();
+    }
+    for (JsonNode each : value) {
+      checkNumbers(each);
+    }
+  }
+
+  private static JsonProcessingException outOfRange() {
+    return new StreamConstraintsException("a number has an exponent beyond " + EXPONENT_MAX);
+  }
+}

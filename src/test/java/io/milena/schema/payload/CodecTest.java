@@ -1,0 +1,204 @@
+package io.milena.schema.payload;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.milena.common.Clock;
+import io.milena.schema.type.ParsedSchema;
+import io.milena.schema.type.Referred;
+import java.nio.ByteBuffer;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.avro.generic.GenericDatumReader;
+import org.apache.avro.io.DecoderFactory;
+import org.apache.kafka.common.header.Header;
+import org.apache.kafka.common.header.internals.RecordHeader;
+import org.junit.jupiter.api.Test;
+
+class CodecTest {
+
+  private static final String ORDER =
+      """
+      {"type":"record","name":"Order","namespace":"shop","fields":[
+        {"name":"id","type":"long"},
+        {"name":"note","type":["null","string"],"default":null},
+        {"name":"tags","type":{"type":"map","values":{"type":"array","items":"double"}},"default":{}},
+        {"name":"next","type":["null","Order"],"default":null}]}\
+      """;
+
+  private static final String FILE =
+      """
+      syntax = "proto3";
+      package shop;
+      import "item.proto";
+      import "google/protobuf/any.proto";
+      import "google/protobuf/timestamp.proto";
+      import "google/type/dayofweek.proto";
+      message Tree { repeated Tree trees = 1; optional uint64 size = 2; google.protobuf.Any any = 3; }
+      message Order {
+        message Line { Item item = 1; google.protobuf.Timestamp at = 2; google.type.DayOfWeek day = 3; }
+      }\
+      """;
+
+  private static final Referred ITEM =
+      new Referred(
+          "item.proto",
+          "syntax = \"proto3\"; package shop; message Item { map<string, int64> counts = 1; }");
+
+  private static Codec codec(String type, String text, Referred... referred) throws Exception {
+    return Codec.of(ParsedSchema.of(type, text, List.of(referred), false), Clock.system());
+  }
+
+  private static byte[] hex(String digits) {
+    return HexFormat.of().parseHex(digits);
+  }
+
+  private static String read(Codec codec, byte[] value, Header... headers) {
+    return Envelope.of(ByteBuffer.wrap(value), headers, false).orElseThrow().open(codec).json();
+  }
+
+  private static void refused(Runnable work, String why) {
+    assertThatThrownBy(work::run)
+        .isInstanceOf(InvalidPayloadException.class)
+        .hasMessageContaining(why);
+  }
+
+  @Test
+  void avroIsWhatItsLibraryReadsAndKeepsEveryDigit() throws Exception {
+    AvroCodec codec = (AvroCodec) codec("AVRO", ORDER);
+    byte[] payload =
+        codec.fromJson(
+            "{\"id\":9223372036854775807,\"note\":\"é😀\",\"tags\":{\"a\":[1.5,2]},\"next\":{\"id\":1}}");
+    String json = codec.toJson(payload);
+    assertThat(json).startsWith("{\"id\":9223372036854775807,\"note\":{\"string\":\"é😀\"}");
+    assertThat(codec.fromJson(json)).isEqualTo(payload);
+    GenericDatumReader<Object> library = new GenericDatumReader<>(codec.schema());
+    assertThat(library.read(null, DecoderFactory.get().binaryDecoder(payload, null)))
+        .isEqualTo(library.read(null, DecoderFactory.get().jsonDecoder(codec.schema(), json)));
+  }
+
+  @Test
+  void jsonThatIsNoSuchRecordIsToldWhere() throws Exception {
+    Codec codec = codec("AVRO", ORDER);
+    refused(() -> codec.fromJson("{}"), "$.id is missing");
+    refused(() -> codec.fromJson("{\"id\":9223372036854775808}"), "$.id: long expected");
+    refused(
+        () -> codec.fromJson("{\"id\":1,\"next\":{\"id\":1.5}}"),
+        "$.next.id: long expected, not 1.5");
+    refused(() -> codec.fromJson("{\"id\":1,\"nose\":2}"), "has no field nose");
+    refused(() -> codec.fromJson("{\"id\":1e999999999}"), "exponent");
+    refused(() -> codec.fromJson(""), "JSON");
+  }
+
+  @Test
+  void whatAvroOnlyClaimsCostsNothing() throws Exception {
+    Codec codec = codec("AVRO", ORDER);
+    refused(
+        () -> codec.validate(hex("0202feffffff07")),
+        "claims 1073741823 bytes where 0 are left, at /note");
+    refused(() -> codec.validate(hex("02000002".repeat(10_000))), "nested more than");
+    refused(() -> codec.validate(hex("0200000000")), "1 bytes are left over");
+    refused(() -> codec.validate(hex("0208")), "choice 4");
+    Codec nulls = codec("AVRO", "{\"type\":\"array\",\"items\":\"null\"}");
+    refused(() -> nulls.toJson(hex("feffffff0700")), "too large");
+  }
+
+  @Test
+  void protobufNamesItsMessageBeforeThePayloadOrInAHeader() throws Exception {
+    Codec file = codec("PROTOBUF", FILE, ITEM);
+    assertThat(Envelope.write(7, file, "{\"size\":18446744073709551615}"))
+        .isEqualTo(hex("00000000070010ffffffffffffffffff01"));
+    String json =
+        "{\"item\":{\"counts\":{\"a\":\"9007199254740993\"}},\"at\":\"2026-01-01T00:00:00Z\",\"day\":\"MONDAY\"}";
+    Codec line = file.message("Order.Line");
+    byte[] value = Envelope.write(7, line, json);
+    assertThat(value).startsWith(hex("0000000007040200"));
+    assertThat(read(file, value)).isEqualTo(json);
+    assertThat(
+            read(
+                file,
+                line.fromJson(json),
+                new RecordHeader("__value_schema_id", hex("01" + "ab".repeat(16) + "040200"))))
+        .isEqualTo(json);
+    refused(() -> read(file, hex("0000000007feffffff0700")), "indexes");
+  }
+
+  @Test
+  void whatProtobufOnlyClaimsCostsNothing() throws Exception {
+    Codec codec = codec("PROTOBUF", FILE, ITEM);
+    refused(() -> codec.toJson(hex("0affffff7f")), "ended unexpectedly");
+    refused(() -> codec.toJson(hex("0a00".repeat(500_000))), "too large");
+    refused(() -> codec.toJson(hex("7b".repeat(100_000))), "nesting");
+    refused(() -> codec.validate(hex("1200")), "shop.Tree.size is not written as UINT64");
+    refused(
+        () -> codec.fromJson("{\"any\":{\"@type\":\"x/shop.Tree\",\"size\":\"1e-999999999\"}}"),
+        "size cannot be");
+  }
+
+  @Test
+  void damagedPayloadsAreReadOrRefusedAndNothingElse() throws Exception {
+    Random random = new Random(1);
+    Map.of(
+            codec("AVRO", ORDER),
+            "{\"id\":1,\"tags\":{\"a\":[1]},\"next\":{\"id\":2,\"note\":\"text\"}}",
+            codec("PROTOBUF", FILE, ITEM),
+            "{\"trees\":[{\"size\":1}],\"any\":{\"@type\":\"x/shop.Item\",\"counts\":{\"a\":1}}}",
+            codec("JSON", "{}"),
+            "{\"a\":[1e5,\"b\",null]}")
+        .forEach((codec, json) -> {
+          byte[] sound = codec.fromJson(json);
+          for (int i = 0; i < 2_000; i++) {
+            byte[] damaged = sound.clone();
+            damaged[random.nextInt(damaged.length)] = (byte) random.nextInt();
+            String shown;
+            try {
+              shown = codec.toJson(damaged);
+            } catch (InvalidPayloadException _) {
+              continue;
+            }
+            assertThat(JsonCodec.tree(shown).isObject()).isTrue();
+          }
+        });
+  }
+
+  @Test
+  void jsonIsValidatedWithItsReferencesAndNothingIsFetched() throws Exception {
+    Codec codec =
+        codec(
+            "JSON",
+            """
+            {"properties":{"id":{"$ref":"id.json"},"file":{"$ref":"file:///etc/passwd"}}}\
+            """,
+            new Referred("id.json", "{\"type\":\"integer\",\"maximum\":9007199254740992}"));
+    assertThat(codec.toJson(codec.fromJson("{\"id\":\n9007199254740992}")))
+        .isEqualTo("{\"id\": 9007199254740992}");
+    refused(() -> codec.fromJson("{\"id\":9007199254740993}"), "$.id: must have a maximum");
+    refused(() -> codec.fromJson("{\"file\":1}"), "nothing is fetched");
+    refused(() -> codec.fromJson("[".repeat(100_000)), "nesting depth");
+  }
+
+  @Test
+  void validationThatWouldTakeForEverEnds() throws Exception {
+    Codec pattern = codec("JSON", "{\"pattern\":\"^(.*a){20}$\"}");
+    refused(() -> pattern.fromJson('"' + "a".repeat(100) + "!\""), "does not match");
+    assertThatThrownBy(() -> codec("JSON", "{\"pattern\":\"((a{999}){999}){999}\"}"))
+        .hasMessageContaining("too large");
+    Codec circle = codec("JSON", "{\"$ref\":\"#\"}");
+    refused(() -> circle.fromJson("1"), "cannot be validated");
+    JsonCodec doubling =
+        (JsonCodec) codec("JSON", "{\"items\":{\"allOf\":[{\"$ref\":\"#\"},{\"$ref\":\"#\"}]}}");
+    AtomicInteger asked = new AtomicInteger();
+    assertThat(
+            doubling
+                .validator()
+                .fault(
+                    JsonCodec.tree("[".repeat(60) + "]".repeat(60)),
+                    () -> asked.incrementAndGet() > 10_000))
+        .get()
+        .asString()
+        .contains("too long");
+  }
+}
