@@ -87,7 +87,7 @@ def idle_streams(address, topic, pid):
     _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
     cpu, before, received, streams = time.process_time(), machine.resident_mib(pid)[0], 0, []
-    request = ('GET /stream?topics=%s HTTP/1.1\r\nHost: bench\r\nAccept: text/event-stream\r\n\r\n' % topic).encode()
+    request = ('GET /stream?topics=%s HTTP/1.1\r\nHost: localhost\r\nAccept: text/event-stream\r\n\r\n' % topic).encode()
     try:
         for _ in range(STREAMS):
             stream = socket.create_connection(address, TIMEOUT_S)

@@ -93,7 +93,9 @@ give_up() {  # give_up EXIT_CODE DIR, of a start that failed or was interrupted
   ((${#left[@]} == 0)) || tell "started, and running on: node ${left[*]}; 'bin/milena stop --data $data' stops all"
 }
 
-nth_address() { echo "${1%:*}:$((${1##*:} == 0 ? 0 : ${1##*:} + $2 - 1))"; }  # nth_address HOST:PORT N: N-1 ports further
+nth_address() {  # nth_address HOST:PORT N: N-1 ports further; off and auto stay as they are
+  if [[ $1 == *:* ]]; then echo "${1%:*}:$((${1##*:} == 0 ? 0 : ${1##*:} + $2 - 1))"; else echo "$1"; fi
+}
 
 known_first() {  # where the first node listens, by what the settings of any node say
   local i address
@@ -123,6 +125,7 @@ write_node_conf() {  # write_node_conf N DIR
     echo "default.replication.factor = $replicas"
     echo "min.insync.replicas = $((replicas < 3 ? 1 : 2))"
     [[ -z $http ]] || echo "milena.http = \"$(nth_address "$http" "$1")\""
+    [[ ${http:-auto} != auto ]] || echo "milena.http-port.first-port = $((8080 + $1 - 1))"
     ((nodes == 1)) || join_setting "$1"
   } > "$2/milena.conf"
 }
@@ -142,6 +145,7 @@ cluster_banner() {
   sed -n '/^Try/,/^Stop it with/p' "$data/node-1/logs/milena.log" | grep '^  ' | tail -n 3 | sed -n '1{h;s/topics create hello --partitions 3/cluster/p;g;};p'
   echo "  kill -9 \$(cat $data/node-$nodes/milena.pid); bin/milena start --daemon --data $data/node-$nodes"
   if [[ $daemon == true ]]; then echo "Stop it with: bin/milena stop --data $data"; else echo "Stop it with: Ctrl-C"; fi
+  [[ -z $(ready_value "$data/node-1" http) ]] || grep '^Console: ' "$data/node-1/logs/milena.log" | tail -n 1
 }
 
 watch_nodes() {  # until none of the nodes started here is left; they may be stopped, killed and started again meanwhile

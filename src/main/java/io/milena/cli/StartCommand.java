@@ -57,7 +57,8 @@ final class StartCommand implements Callable<Integer> {
       names = "--http",
       paramLabel = "HOST:PORT",
       description =
-          "Listen here for HTTP; with https:// before it, by TLS. Default: see config/milena.conf.")
+          "Listen here for HTTP; with https:// before it, by TLS; or off. Default: auto, which is"
+              + " 127.0.0.1:8080, or the next port that is free.")
   private @Nullable String http;
 
   @Option(

@@ -17,6 +17,7 @@ import akka.stream.javadsl.TLSPlacebo;
 import akka.util.ByteString;
 import io.milena.http.group.GroupMembers;
 import io.milena.http.group.Groups;
+import io.milena.http.login.HostNames;
 import io.milena.http.login.HttpLogins;
 import io.milena.http.login.UserEndpoints;
 import io.milena.http.metrics.NodeMetrics;
@@ -36,6 +37,7 @@ import io.milena.http.rest.PartitionsV3;
 import io.milena.http.rest.ReassignmentsV3;
 import io.milena.http.rest.RecordsV3;
 import io.milena.http.rest.TopicsV2;
+import io.milena.http.schema.RecordDecoder;
 import io.milena.http.schema.SchemaEndpoints;
 import io.milena.http.schema.SchemaStore;
 import io.milena.http.segments.SegmentEndpoints;
@@ -45,12 +47,11 @@ import io.milena.http.stream.StreamEndpoints;
 import io.milena.http.stream.ViewHub;
 import io.milena.http.transport.HttpLoop;
 import io.milena.http.transport.HttpSocket;
+import io.milena.http.transport.ListeningSocket;
 import io.milena.http.transport.SocketStage;
 import io.milena.wire.PeerLog;
 import io.milena.wire.peer.PeerCalls;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -80,24 +81,20 @@ public final class HttpPort {
   private static final CompletableFuture<KafkaPrincipal> NOBODY =
       CompletableFuture.completedFuture(KafkaPrincipal.ANONYMOUS);
 
-  private final boolean isEncrypted;
   private final HttpLoop loop;
   private final PeerCalls peers;
   private final Router router;
 
-  private HttpPort(boolean isEncrypted, HttpLoop loop, PeerCalls peers, Router router) {
-    this.isEncrypted = isEncrypted;
+  private HttpPort(HttpLoop loop, PeerCalls peers, Router router) {
+
     this.loop = loop;
     this.peers = peers;
     this.router = router;
   }
 
-  /**
-   * Listens and serves.
-   *
-   * @throws IOException when the address cannot be listened on
-   */
-  public static HttpPort bind(ActorSystem<?> system, HttpSettings settings, HttpNode node)
+  /** Serves a socket that listens. This loads Akka HTTP and all endpoints, which takes a while. */
+  public static HttpPort open(
+      ActorSystem<?> system, ListeningSocket listening, HttpSettings settings, HttpNode node)
       throws IOException {
     Materializer materializer = SystemMaterializer.get(system).materializer();
     ExecutionContextExecutor executor =
@@ -119,7 +116,8 @@ public final class HttpPort {
     GroupMembers members = new GroupMembers(node.metadata(), system.scheduler(), executor);
     NodeMetrics metrics = new NodeMetrics(node, apis, new Groups(apis));
     Feeds feeds = new Feeds(node, new ViewHub(executor), new RemoteFeeds(apis, node.metadata()));
-    StreamEndpoints streams = new StreamEndpoints(node, feeds, members, executor);
+    RecordDecoder decoder = new RecordDecoder(schemas);
+    StreamEndpoints streams = new StreamEndpoints(node, feeds, members, decoder, executor);
     Partitions partitions = new Partitions(node, new HttpAddresses(node.metadata(), node.nodes()));
     metrics.streams(streams::open, streams::records);
     List<Endpoint> endpoints = new ArrayList<>(HealthEndpoints.of(node));
@@ -128,7 +126,7 @@ public final class HttpPort {
     List<Endpoint> whenReady =
         new ArrayList<>(new SegmentEndpoints(partitions, node.clock()).endpoints());
     whenReady.addAll(streams.endpoints());
-    whenReady.addAll(new RecordEndpoints(node, feeds, bodies, producer).endpoints());
+    whenReady.addAll(new RecordEndpoints(node, feeds, bodies, producer, decoder).endpoints());
     whenReady.addAll(new ProduceSocket(topics, producer, materializer).endpoints());
     whenReady.addAll(new Transactions(node, apis, bodies, topics, producer).endpoints());
     whenReady.addAll(new AclEndpoint(node).endpoints());
@@ -158,6 +156,7 @@ public final class HttpPort {
         new Router(
             endpoints,
             metrics,
+            HostNames.of(settings, listening.address(), node.isLoginRequired()),
             new Cors(settings.corsOrigins(), logins.areOn()),
             logins,
             node.authorizer(),
@@ -165,8 +164,8 @@ public final class HttpPort {
             materializer);
     BidiFlow<HttpResponse, ByteString, ByteString, HttpRequest, NotUsed> layer = layer(system);
     HttpLoop loop =
-        HttpLoop.bind(
-            address(settings),
+        HttpLoop.on(
+            listening,
             settings.tls(),
             log,
             settings.limits(),
@@ -175,7 +174,7 @@ public final class HttpPort {
             socket -> serve(socket, logins, router, layer, materializer));
     metrics.connections(loop::connections, loop.traffic());
     loop.start();
-    return new HttpPort(settings.tls() != null, loop, peers, router);
+    return new HttpPort(loop, peers, router);
   }
 
   /** While logs are being recovered, what needs them is told to come again. */
@@ -200,12 +199,6 @@ public final class HttpPort {
       }
       return ready.get();
     };
-  }
-
-  private static InetSocketAddress address(HttpSettings settings) throws IOException {
-    return settings.host().isEmpty()
-        ? new InetSocketAddress(settings.port())
-        : new InetSocketAddress(InetAddress.getByName(settings.host()), settings.port());
   }
 
   private static BidiFlow<HttpResponse, ByteString, ByteString, HttpRequest, NotUsed> layer(
@@ -233,16 +226,6 @@ public final class HttpPort {
         .join(Flow.fromGraph(new SocketStage(socket)))
         .withAttributes(ActorAttributes.dispatcher(DISPATCHER))
         .run(materializer);
-  }
-
-  /** Where it listens, with the port it got. */
-  public InetSocketAddress address() {
-    return loop.address();
-  }
-
-  /** What it is reached by: {@code http} or {@code https}. */
-  public String scheme() {
-    return isEncrypted ? "https" : "http";
   }
 
   /** What it serves, each as {@code METHOD /path}. */

@@ -8,16 +8,22 @@ import org.jspecify.annotations.Nullable;
 /**
  * How the HTTP port is to be.
  *
- * @param host to listen on; empty for every interface
- * @param port 0 for any that is free
+ * @param ownHosts names that the node listens on or advertises, in lower case
+ * @param hosts further names by which clients may ask for it, in lower case; {@code *} for any
  * @param tls encrypts it, and may ask for certificates; null where it is not encrypted
  * @param corsOrigins origins of web pages that may use it; none by default
  * @param limits of connections
  */
 public record HttpSettings(
-    String host, int port, @Nullable TlsContext tls, Set<String> corsOrigins, HttpLimits limits) {
+    Set<String> ownHosts,
+    Set<String> hosts,
+    @Nullable TlsContext tls,
+    Set<String> corsOrigins,
+    HttpLimits limits) {
 
   public HttpSettings {
+    ownHosts = Set.copyOf(ownHosts);
+    hosts = Set.copyOf(hosts);
     corsOrigins = Set.copyOf(corsOrigins);
   }
 }

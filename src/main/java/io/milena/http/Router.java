@@ -8,6 +8,7 @@ import akka.http.javadsl.model.HttpResponse;
 import akka.http.javadsl.model.headers.Connection;
 import akka.http.javadsl.model.headers.RawHeader;
 import akka.stream.Materializer;
+import io.milena.http.login.HostNames;
 import io.milena.http.login.HttpLogins;
 import io.milena.http.schema.SchemaRequest;
 import io.milena.http.transport.HttpSocket;
@@ -50,6 +51,7 @@ final class Router {
   private final Map<Integer, List<Route>> bySegmentCount = new HashMap<>();
   private final List<Endpoint> endpoints;
   private final RequestMeter meter;
+  private final HostNames hosts;
   private final Cors cors;
   private final HttpLogins logins;
   private final Authorizer authorizer;
@@ -78,6 +80,7 @@ final class Router {
   Router(
       List<Endpoint> endpoints,
       RequestMeter meter,
+      HostNames hosts,
       Cors cors,
       HttpLogins logins,
       Authorizer authorizer,
@@ -85,6 +88,7 @@ final class Router {
       Materializer materializer) {
     this.endpoints = List.copyOf(endpoints);
     this.meter = meter;
+    this.hosts = hosts;
     this.cors = cors;
     this.logins = logins;
     this.authorizer = authorizer;
@@ -130,6 +134,7 @@ final class Router {
     @Nullable Exchange exchange = null;
     CompletionStage<HttpResponse> answer;
     try {
+      hosts.check(request);
       cors.check(request, hasLogin);
       checkEncoding(request);
       if (method.equals("OPTIONS")) {

@@ -7,7 +7,7 @@ import java.util.stream.Collectors;
 
 /**
  * What a node prints once it serves: where it listens, where data lies, and what to try next.
- * bin/milena start --daemon finds it in the node's log by its first and its last line.
+ * bin/milena start --daemon finds it in the node's log by its first and its last two lines.
  */
 public final class Banner {
 
@@ -56,6 +56,9 @@ public final class Banner {
                 ? "Ctrl-C"
                 : "bin/milena stop --data " + node.dataDirectory().toAbsolutePath())
         .append('\n');
+    node.httpUrl()
+        .map(url -> url.replaceFirst("//(0\\.0\\.0\\.0|\\[[0:]+]):", "//127.0.0.1:"))
+        .ifPresent(url -> text.append("Console: ").append(url).append("/console/\n"));
     return text.toString();
   }
 

@@ -38,7 +38,7 @@ final class Exposure {
                         .collect(Collectors.joining(" or "))));
   }
 
-  private static boolean isOfThisMachine(String host) {
+  static boolean isOfThisMachine(String host) {
     return host.equals("localhost") || host.startsWith("127.") || host.equals("::1");
   }
 }

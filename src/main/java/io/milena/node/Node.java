@@ -77,7 +77,7 @@ public final class Node {
       KafkaServer server,
       ListenerSettings listeners,
       NodeImage.ClusterAddress clusterAddress,
-      Optional<HttpPort> http,
+      HttpListener http,
       NodeThreads threads,
       CompletionStage<String> givenUp,
       CompletionStage<String> disksFailed) {}
@@ -161,18 +161,18 @@ public final class Node {
   public Optional<String> httpAddress() {
     return parts
         .http()
-        .map(HttpPort::address)
+        .bound()
         .map(address -> new HostPort(address.getHostString(), address.getPort()).toString());
   }
 
   /** The same as the beginning of a URL. */
   public Optional<String> httpUrl() {
-    return parts.http().flatMap(http -> httpAddress().map(at -> http.scheme() + "://" + at));
+    return httpAddress().map(at -> parts.http().scheme() + "://" + at);
   }
 
   /** What the HTTP port serves, each as {@code METHOD /path}; nothing without one. */
   public List<String> httpEndpoints() {
-    return parts.http().map(HttpPort::served).orElse(List.of());
+    return parts.http().port().map(HttpPort::served).orElse(List.of());
   }
 
   /** This node's id. */
@@ -275,7 +275,7 @@ public final class Node {
     life.watch().close();
     life.replication().close();
     life.peers().close();
-    life.http().ifPresent(HttpPort::stop);
+    life.http().stop();
     await(life.server().stop(0), "closing connections");
     life.replicas().close((closed, of) -> LOG.debug("closed {} of {} logs", closed, of));
     life.system().terminate();
@@ -307,7 +307,7 @@ public final class Node {
   private static void stop(Parts life) {
     Departure.leave(life);
     life.watch().close();
-    life.http().ifPresent(HttpPort::stop);
+    life.http().stop();
     life.replication().close();
     life.peers().close();
     await(life.server().stop(DRAIN_TIMEOUT_MS), "closing connections");

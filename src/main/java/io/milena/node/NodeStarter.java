@@ -27,7 +27,6 @@ import io.milena.common.Clock;
 import io.milena.files.FileBudget;
 import io.milena.group.actor.GroupCoordinator;
 import io.milena.http.HttpNode;
-import io.milena.http.HttpPort;
 import io.milena.metadata.SignsOfLife;
 import io.milena.metadata.actor.MetadataGroupSettings;
 import io.milena.metadata.command.MetadataService;
@@ -449,13 +448,13 @@ final class NodeStarter {
           server,
           kafka.settings(),
           clusterAddress(system),
-          http.port(),
+          http,
           threads,
           givenUp,
           disksFailed);
     } catch (RuntimeException failure) {
       watch.close();
-      http.port().ifPresent(HttpPort::stop); // else its port is taken when the node tries again
+      http.stop(); // else its port is taken when the node tries again
       replication.close();
       transactions.peers().close();
       server.stop(0).join();

@@ -63,7 +63,7 @@ final class PortCheck {
         "--cluster HOST:PORT, or milena.cluster.port; unless set, the Kafka port plus "
             + ClusterSettings.PORT_OFFSET,
         cluster(config.cluster().address().port()));
-    if (config.http().port() >= 0) {
+    if (config.http().port() >= 0 && !config.isHttpAutomatic()) {
       check("HTTP", "--http HOST:PORT, or milena.http", config.http());
     }
     if (refused.isEmpty()) {
@@ -157,7 +157,7 @@ final class PortCheck {
           .ifPresent(free ->
               options.append(" --cluster ").append(config.cluster().address().withPort(free)));
     }
-    if (config.http().port() > 0 && !isFree(config.http())) {
+    if (config.http().port() > 0 && !config.isHttpAutomatic() && !isFree(config.http())) {
       firstFree(config.http(), next -> next != port.getAsInt())
           .ifPresent(
               free -> options.append(" --http ").append(new HostPort(host(config.http()), free)));

@@ -5,12 +5,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.milena.node.TestNode;
+import io.milena.wire.WireClient;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.apache.kafka.common.message.JoinGroupRequestData;
+import org.apache.kafka.common.message.JoinGroupResponseData;
+import org.apache.kafka.common.message.SyncGroupRequestData;
+import org.apache.kafka.common.message.SyncGroupResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -33,7 +40,10 @@ class CliOnNodeTest {
 
   @BeforeAll
   static void start() throws Exception {
-    node = TestNode.start(directory.resolve("data"), Map.of("auto.create.topics.enable", "false"));
+    node =
+        TestNode.start(
+            directory.resolve("data"),
+            Map.of("auto.create.topics.enable", "false", "milena.http", "127.0.0.1:0"));
     lines = Files.writeString(directory.resolve("lines"), "a\nb\nc\n");
   }
 
@@ -89,6 +99,45 @@ class CliOnNodeTest {
     assertThat(json.readTree(lines[0]).get("remark").asText()).contains("neither");
     assertThat(json.readTree(lines[1]).get("error").asText()).contains("nowhere");
     assertThat(json.readTree(lines[1]).get("exitCode").asInt()).isEqualTo(ExitCode.NOT_FOUND);
+  }
+
+  @Test
+  void aGroupThatIsNotOfConsumersIsDescribedHereAndByHttp() throws Exception {
+    run("groups describe workers"); // Until it has a coordinator.
+    String member;
+    try (WireClient worker = new WireClient(node.node().kafkaAddresses().getFirst().port())) {
+      JoinGroupRequestData join =
+          new JoinGroupRequestData()
+              .setGroupId("workers")
+              .setProtocolType("connect")
+              .setSessionTimeoutMs(120_000)
+              .setRebalanceTimeoutMs(120_000);
+      join.protocols()
+          .add(new JoinGroupRequestData.JoinGroupRequestProtocol().setName("sessioned"));
+      member = worker.ask(ApiKeys.JOIN_GROUP, 3, join, new JoinGroupResponseData()).memberId();
+      SyncGroupRequestData sync =
+          new SyncGroupRequestData().setGroupId("workers").setMemberId(member).setGenerationId(1);
+      sync.assignments()
+          .add(
+              new SyncGroupRequestData.SyncGroupRequestAssignment()
+                  .setMemberId(member)
+                  .setAssignment(new byte[] {9}));
+      worker.ask(ApiKeys.SYNC_GROUP, 2, sync, new SyncGroupResponseData());
+    }
+    assertThat(run("groups describe workers")).as("%s", err).isEqualTo(ExitCode.OK);
+    assertThat(out.toString()).contains("Stable, 1 member,", "protocol connect", member);
+
+    String group =
+        get(node.http() + "/v3/clusters").at("/data/0/consumer_groups/related").asText()
+            + "/workers";
+    assertThat(get(group).get("protocol_type").asText()).isEqualTo("connect");
+    assertThat(
+            get(get(group + "/consumers").at("/data/0/assignments/related").asText()).get("data"))
+        .isEmpty();
+  }
+
+  private static JsonNode get(String url) throws Exception {
+    return new JsonMapper().readTree(URI.create(url).toURL().openStream());
   }
 
   @Test

@@ -226,6 +226,26 @@ class BrowsingTest {
         .isEqualTo(records.get(1));
   }
 
+  @Test
+  void whatASchemaHasEncodedIsShownAndFilteredAsJson() throws Exception {
+    String schema = "{'type': 'record', 'name': 'A', 'fields': [{'name': 'n', 'type': 'long'}]}";
+    json(
+        http.send(
+            "POST",
+            "/subjects/encoded-value/versions",
+            "application/json",
+            Answers.object().put("schema", schema.replace('\'', '"')).toString()));
+    send("encoded", 1, 1, new byte[] {0, 0, 0, 0, 1, 2});
+    send("encoded", 1, 2, new byte[] {0, 0, 0, 0, 1, 4});
+    send("encoded", 1, 3, Utils.utf8("plain"));
+    assertThat(values("encoded&decode=true")).containsExactly("plain", "{\"n\":2}", "{\"n\":1}");
+    assertThat(all("encoded&field=n=2")).isEmpty();
+    JsonNode streamed =
+        json(http.get("/stream?topics=encoded&from=earliest&follow=false&decode=true&field=n=2"));
+    assertThat(streamed.get("valueSchema")).hasToString("{\"id\":1,\"type\":\"AVRO\"}");
+    assertThat(all("encoded&decode=true&field=n=2")).containsExactly(streamed);
+  }
+
   private static Header header(String name, String value) {
     return new RecordHeader(name, Utils.utf8(value));
   }

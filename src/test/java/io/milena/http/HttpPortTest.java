@@ -175,9 +175,9 @@ class HttpPortTest {
     for (String request :
         List.of(
             "GET /health/live HTTP/1.1\r\n",
-            "GET /health/live?" + "x".repeat(5_000) + " HTTP/1.1\r\nHost: a\r\n",
-            "BREW /coffee HTTP/1.1\r\nHost: a\r\n",
-            "GET /a|b HTTP/1.1\r\nHost: a\r\n")) {
+            "GET /health/live?" + "x".repeat(5_000) + " HTTP/1.1\r\nHost: localhost\r\n",
+            "BREW /coffee HTTP/1.1\r\nHost: localhost\r\n",
+            "GET /a|b HTTP/1.1\r\nHost: localhost\r\n")) {
       try (Socket socket = http.raw()) {
         HttpClients.write(socket, request + "\r\n");
         String[] answer = HttpClients.readAll(socket).split("\r\n\r\n", 2);
@@ -192,8 +192,8 @@ class HttpPortTest {
     try (Socket socket = http.raw()) {
       HttpClients.write(
           socket,
-          "GET /health/live HTTP/1.1\r\nHost: a\r\n\r\n".repeat(9)
-              + "GET /health/ready HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n");
+          "GET /health/live HTTP/1.1\r\nHost: localhost\r\n\r\n".repeat(9)
+              + "GET /health/ready HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n");
       String answers = HttpClients.readAll(socket);
       assertThat(answers.split("HTTP/1.1 200 OK", -1)).hasSize(11);
       assertThat(answers).endsWith("ready\n");
@@ -208,7 +208,7 @@ class HttpPortTest {
         ExecutorService writer = Executors.newVirtualThreadPerTaskExecutor()) {
       Future<?> written =
           writer.submit(() -> {
-            HttpClients.write(socket, "GET /health/live HTTP/1.1\r\nHost:a\r\n\r\n".repeat(count));
+            HttpClients.write(socket, "GET /health/live HTTP/1.1\r\nHost:1\r\n\r\n".repeat(count));
             socket.shutdownOutput();
             return null;
           });
@@ -221,7 +221,7 @@ class HttpPortTest {
   @Test
   void aClientThatClosesItsHalfIsStillAnswered() throws Exception {
     try (Socket socket = http.raw()) {
-      HttpClients.write(socket, "GET /health/live HTTP/1.1\r\nHost: a\r\n\r\n");
+      HttpClients.write(socket, "GET /health/live HTTP/1.1\r\nHost: localhost\r\n\r\n");
       socket.shutdownOutput();
       assertThat(HttpClients.readAll(socket)).contains("200 OK").endsWith("live\n");
     }
@@ -230,7 +230,7 @@ class HttpPortTest {
   @Test
   void aHeadThatNeverEndsClosesTheConnection() throws Exception {
     try (Socket slow = http.raw()) {
-      HttpClients.write(slow, "GET /health/live HTTP/1.1\r\nHost: a\r\nX-Slow: ");
+      HttpClients.write(slow, "GET /health/live HTTP/1.1\r\nHost: localhost\r\nX-Slow: ");
       assertThat(HttpClients.readAll(slow)).isEmpty();
     }
   }
@@ -357,7 +357,7 @@ class HttpPortTest {
       assertThat(HttpClients.readAll(garbage)).startsWith("HTTP/1.1 ").doesNotContain("200 OK");
     }
     try (Socket flood = http.raw()) {
-      StringBuilder request = new StringBuilder("GET /health/live HTTP/1.1\r\nHost: a\r\n");
+      StringBuilder request = new StringBuilder("GET /health/live HTTP/1.1\r\nHost: localhost\r\n");
       for (int i = 0; i < 1_000; i++) {
         request.append("X-Header-").append(i).append(": 1\r\n");
       }
@@ -394,7 +394,7 @@ class HttpPortTest {
         HttpClients.write(
             socket,
             "GET /stream?topics=a HTTP/1.1\r\n"
-                + "Host: a\r\n"
+                + "Host: localhost\r\n"
                 + "Connection: Upgrade\r\n"
                 + "Upgrade: websocket\r\n"
                 + "Sec-WebSocket-Version: 13\r\n"

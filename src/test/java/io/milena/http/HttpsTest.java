@@ -137,7 +137,7 @@ class HttpsTest {
                   .orElseThrow());
       HttpClients.write(
           socket,
-          "GET /log/%s/0/segments/0.log HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n"
+          "GET /log/%s/0/segments/0.log HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n"
               .formatted(topic));
       byte[] answer = socket.getInputStream().readAllBytes();
       byte[] body = Arrays.copyOfRange(answer, answer.length - onDisk.length, answer.length);
@@ -189,7 +189,7 @@ class HttpsTest {
   @Test
   void whoSpeaksPlainHttpIsToldWhatToDo() throws Exception {
     try (Socket socket = new Socket("127.0.0.1", port())) {
-      HttpClients.write(socket, "GET /health/live HTTP/1.1\r\nHost: a\r\n\r\n");
+      HttpClients.write(socket, "GET /health/live HTTP/1.1\r\nHost: localhost\r\n\r\n");
       assertThat(HttpClients.readAll(socket))
           .startsWith("HTTP/1.1 400 ")
           .contains("begin the URL with https://");

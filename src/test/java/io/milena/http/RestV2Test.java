@@ -574,7 +574,8 @@ class RestV2Test {
     String consumer =
         consumer("leavers", "{\"format\":\"json\",\"auto.offset.reset\":\"earliest\"}");
     post(consumer + "/assignments", "{\"partitions\":[{\"topic\":\"left\",\"partition\":0}]}");
-    String request = "GET " + consumer + "/records?timeout=60000 HTTP/1.1\r\nHost: a\r\n\r\n";
+    String request =
+        "GET " + consumer + "/records?timeout=60000 HTTP/1.1\r\nHost: localhost\r\n\r\n";
     long answered = answeredForRecords();
     try (Socket one = http.raw()) {
       HttpClients.write(one, request);

@@ -289,7 +289,9 @@ class RestV3Test {
           socket,
           "POST "
               + cluster
-              + "/topics/open/records HTTP/1.1\r\nHost: a\r\nContent-Type: application/json\r\n"
+              + "/topics/open/records HTTP/1.1\r\n"
+              + "Host: localhost\r\n"
+              + "Content-Type: application/json\r\n"
               + "Transfer-Encoding: chunked\r\n\r\n");
       BufferedReader in =
           new BufferedReader(

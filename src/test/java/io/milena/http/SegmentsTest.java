@@ -288,7 +288,7 @@ class SegmentsTest {
   private static long download(String path, byte[] buffer) throws Exception {
     try (Socket socket = http.raw()) {
       HttpClients.write(
-          socket, "GET " + path + " HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n");
+          socket, "GET " + path + " HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n");
       InputStream in = socket.getInputStream();
       long total = 0;
       int ends = 0;

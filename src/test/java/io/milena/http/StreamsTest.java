@@ -470,7 +470,7 @@ class StreamsTest {
     try (Socket client = http.raw()) {
       HttpClients.write(
           client,
-          "GET /stream?topics=brief&from=earliest&limit=1 HTTP/1.1\r\nHost: a\r\n"
+          "GET /stream?topics=brief&from=earliest&limit=1 HTTP/1.1\r\nHost: localhost\r\n"
               + "Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\n"
               + "Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n\r\n");
       InputStream in = client.getInputStream();
@@ -499,7 +499,8 @@ class StreamsTest {
     producer.flush();
     try (Socket slow = http.raw()) {
       slow.setReceiveBufferSize(4_096);
-      HttpClients.write(slow, "GET /stream?topics=slow&from=earliest HTTP/1.1\r\nHost: a\r\n\r\n");
+      HttpClients.write(
+          slow, "GET /stream?topics=slow&from=earliest HTTP/1.1\r\nHost: localhost\r\n\r\n");
       HttpClients.until(() -> streams() >= 1, "the stream is open");
       // It reads nothing; others get everything.
       assertThat(lines(http.get("/stream?topics=slow&from=earliest&follow=false").body()))

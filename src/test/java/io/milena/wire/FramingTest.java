@@ -256,7 +256,8 @@ class FramingTest {
       ByteBuffer.allocate(4).putInt(WireConfig.REQUEST_MAX_BYTES_DEFAULT + 1).array(),
       ByteBuffer.allocate(4).putInt(0).array(),
       new byte[] {0, 0, 0, 1, 7},
-      "GET / HTTP/1.1\r\nHost: milena\r\n\r\n".getBytes(java.nio.charset.StandardCharsets.US_ASCII),
+      "GET / HTTP/1.1\r\nHost: localhost\r\n\r\n"
+          .getBytes(java.nio.charset.StandardCharsets.US_ASCII),
       unknownApi,
       unknownVersion,
       truncated,

@@ -12,13 +12,18 @@ import io.milena.cli.Table;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
+import java.util.function.Consumer;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ClassicGroupDescription;
 import org.apache.kafka.clients.admin.ConsumerGroupDescription;
 import org.apache.kafka.clients.admin.MemberDescription;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.GroupType;
+import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.TopicPartition;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -50,9 +55,9 @@ final class DescribeCommand implements Callable<Integer> {
       var described = admin.describeConsumerGroups(groups).describedGroups();
       boolean isFirst = true;
       for (String group : groups) {
-        ConsumerGroupDescription description;
+        Consumer<ObjectNode> description;
         try {
-          description = Failures.await(described.get(group), "describe group '" + group + "'");
+          description = description(admin, group, Objects.requireNonNull(described.get(group)));
         } catch (CliException refusal) {
           several.refused(group, refusal);
           continue;
@@ -61,10 +66,70 @@ final class DescribeCommand implements Callable<Integer> {
           output.line("");
         }
         isFirst = false;
-        describe(admin, description, several.entry(group));
+        description.accept(several.entry(group));
       }
     }
     return several.finish();
+  }
+
+  /** What shows a group of any kind, and fills its report. */
+  private Consumer<ObjectNode> description(
+      Admin admin, String id, KafkaFuture<ConsumerGroupDescription> asked) {
+    String doing = "describe group '" + id + "'";
+    // So the admin client says that a group is not of consumers.
+    boolean isOther =
+        asked
+            .toCompletionStage()
+            .handle((_, failure) -> failure instanceof IllegalArgumentException)
+            .toCompletableFuture()
+            .join();
+    if (isOther) {
+      ClassicGroupDescription group =
+          Failures.await(admin.describeClassicGroups(List.of(id)).describedGroups().get(id), doing);
+      return report -> describeOther(group, report);
+    }
+    ConsumerGroupDescription group = Failures.await(asked, doing);
+    return report -> describe(admin, group, report);
+  }
+
+  /** Such as the workers of Kafka Connect: it has members, but no partitions. */
+  private void describeOther(ClassicGroupDescription group, ObjectNode report) {
+    report
+        .put("type", GroupType.CLASSIC.toString())
+        .put("protocolType", group.protocol())
+        .put("state", group.state().toString())
+        .put("assignor", group.protocolData())
+        .put("coordinator", group.coordinator().idString())
+        .put("members", group.members().size());
+    ArrayNode rows = report.putArray("clients");
+    Table table = new Table("MEMBER", "CLIENT", "HOST");
+    for (MemberDescription member : group.members()) {
+      rows.addObject()
+          .put("member", member.consumerId())
+          .put("client", member.clientId())
+          .put("host", member.host());
+      table.row(member.consumerId(), member.clientId(), member.host());
+    }
+    show(group.groupId(), report, "protocol " + group.protocol(), table);
+  }
+
+  private void show(String id, ObjectNode report, String remark, Table table) {
+    if (output.isJson()) {
+      return;
+    }
+    int members = report.path("members").asInt();
+    output.line(
+        "group %s: %s, %d member%s, coordinator node %s, %s"
+            .formatted(
+                id,
+                report.path("state").asText(),
+                members,
+                members == 1 ? "" : "s",
+                report.path("coordinator").asText(),
+                remark));
+    if (!table.isEmpty()) {
+      table.lines().forEach(output::line);
+    }
   }
 
   private void describe(Admin admin, ConsumerGroupDescription group, ObjectNode report) {
@@ -118,20 +183,7 @@ final class DescribeCommand implements Callable<Integer> {
         .put("members", group.members().size())
         .put("lag", totalLag);
     report.set("partitions", rows);
-    if (!output.isJson()) {
-      output.line(
-          "group %s: %s, %d member%s, coordinator node %s, lag %d"
-              .formatted(
-                  group.groupId(),
-                  group.groupState(),
-                  group.members().size(),
-                  group.members().size() == 1 ? "" : "s",
-                  coordinator,
-                  totalLag));
-      if (!table.isEmpty()) {
-        table.lines().forEach(output::line);
-      }
-    }
+    show(group.groupId(), report, "lag " + totalLag, table);
     ends.tellMissing(output);
   }
 }

@@ -3,6 +3,7 @@ package io.milena.cli.users;
 import io.milena.cli.CliException;
 import io.milena.cli.Failures;
 import io.milena.cli.Output;
+import io.milena.security.ScramPasswords;
 import java.io.BufferedReader;
 import java.io.Console;
 import java.io.IOException;
@@ -11,11 +12,9 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
-import java.util.List;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ScramCredentialInfo;
-import org.apache.kafka.clients.admin.ScramMechanism;
 import org.apache.kafka.clients.admin.UserScramCredentialAlteration;
 import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
 import org.jspecify.annotations.Nullable;
@@ -30,10 +29,6 @@ final class NewPassword {
 
   /** Of fewer characters one is warned, as NIST SP 800-63B refuses them. */
   private static final int SHORT = 8;
-
-  /** Clients choose one. */
-  static final List<ScramMechanism> MECHANISMS =
-      List.of(ScramMechanism.SCRAM_SHA_256, ScramMechanism.SCRAM_SHA_512);
 
   @Option(
       names = "--password-file",
@@ -53,7 +48,7 @@ final class NewPassword {
           "the password has less than %d characters: it is easily guessed".formatted(SHORT));
     }
     Stream<UserScramCredentialAlteration> alterations =
-        MECHANISMS.stream()
+        ScramPasswords.MECHANISMS.stream()
             .map(mechanism ->
                 new UserScramCredentialUpsertion(
                     user, new ScramCredentialInfo(mechanism, ITERATIONS), password));

@@ -13,6 +13,7 @@ import io.milena.http.HttpFailure;
 import io.milena.http.HttpNode;
 import io.milena.http.PartitionOffsets;
 import io.milena.http.produce.RecordProducer;
+import io.milena.http.schema.RecordDecoder;
 import io.milena.http.stream.Feeds;
 import io.milena.http.stream.Positions;
 import io.milena.http.stream.ReadQuery;
@@ -47,13 +48,16 @@ public final class RecordEndpoints {
   private final Feeds feeds;
   private final Bodies bodies;
   private final RecordProducer producer;
+  private final RecordDecoder decoder;
   private final Searchers searchers = new Searchers();
 
-  public RecordEndpoints(HttpNode node, Feeds feeds, Bodies bodies, RecordProducer producer) {
+  public RecordEndpoints(
+      HttpNode node, Feeds feeds, Bodies bodies, RecordProducer producer, RecordDecoder decoder) {
     this.node = node;
     this.feeds = feeds;
     this.bodies = bodies;
     this.producer = producer;
+    this.decoder = decoder;
   }
 
   /** What it serves. */
@@ -96,7 +100,10 @@ public final class RecordEndpoints {
     return beginnings(exchange, query, partitions, isBackward)
         .thenCompose(from ->
             FeedLog.of(exchange.apis(), feeds, topic, partitions, query.committedOnly())
-                .thenCompose(logs -> searchers.run(() -> page.read(logs, from, Decoding.NONE))));
+                .thenCompose(logs ->
+                    Decoding.of(exchange, decoder)
+                        .thenCompose(
+                            decoding -> searchers.run(() -> page.read(logs, from, decoding)))));
   }
 
   private static List<TopicPartition> partitions(TopicImage topic, IntPredicate wanted) {
@@ -157,14 +164,9 @@ public final class RecordEndpoints {
       long all = scans.stream().mapToLong(Scan::remaining).sum();
       ObjectNode answer = Answers.object();
       ArrayNode records = answer.putArray("records");
-      new Search(
-              scans,
-              record -> filter.accepts(decoding.show(topic.name(), record)),
-              System::nanoTime)
+      new Search(scans, record -> filter.accepts(decoding.show(record)), System::nanoTime)
           .page(
-              limit,
-              (partition, record) ->
-                  json.write(partition, decoding.show(topic.name(), record), () -> ""))
+              limit, (partition, record) -> json.write(partition, decoding.show(record), () -> ""))
           .forEach(record -> records.addRawValue(new RawValue(Utils.utf8(record))));
       long remaining = scans.stream().mapToLong(Scan::remaining).sum();
       Positions.Text next = new Positions.Text();

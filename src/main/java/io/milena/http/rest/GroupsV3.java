@@ -88,22 +88,13 @@ public final class GroupsV3 {
         || group.protocolType().equals(ConsumerProtocol.PROTOCOL_TYPE);
   }
 
-  private static CompletionStage<DescribedGroup> consumerGroup(Exchange exchange) {
-    String id = groupOf(exchange);
-    return new Groups(exchange.apis())
-        .describe(id)
-        .thenApply(group -> {
-          if (!isOfConsumers(group)) {
-            throw new HttpFailure(
-                404, 404, "group " + id + " is none of consumers but of " + group.protocolType());
-          }
-          return group;
-        });
+  private static CompletionStage<DescribedGroup> described(Exchange exchange) {
+    return new Groups(exchange.apis()).describe(groupOf(exchange));
   }
 
   private CompletionStage<HttpResponse> describe(Exchange exchange) {
     ResourcesV3 resources = in(exchange);
-    return consumerGroup(exchange)
+    return described(exchange)
         .thenCombine(
             new Groups(exchange.apis()).coordinator(groupOf(exchange)),
             (group, coordinator) -> Answers.json(200, group(resources, group, coordinator)));
@@ -120,6 +111,9 @@ public final class GroupsV3 {
             .put("state", GroupState.parse(group.groupState()).name())
             .put("type", GroupType.CLASSIC.name())
             .put("is_mixed_consumer_group", false);
+    if (!isOfConsumers(group)) {
+      answer.put("protocol_type", group.protocolType());
+    }
     resources.related(answer, "coordinator", "/brokers/" + coordinator);
     resources.related(answer, "consumers", path(id) + "/consumers");
     resources.related(answer, "lag_summary", path(id) + "/lag-summary");
@@ -129,7 +123,7 @@ public final class GroupsV3 {
   private CompletionStage<HttpResponse> consumers(Exchange exchange) {
     ResourcesV3 resources = in(exchange);
     String group = groupOf(exchange);
-    return consumerGroup(exchange)
+    return described(exchange)
         .thenApply(described ->
             resources.list(
                 "KafkaConsumerList",
@@ -142,7 +136,7 @@ public final class GroupsV3 {
   private CompletionStage<HttpResponse> consumer(Exchange exchange) {
     ResourcesV3 resources = in(exchange);
     String group = groupOf(exchange);
-    return consumerGroup(exchange)
+    return described(exchange)
         .thenApply(described ->
             Answers.json(200, consumer(resources, group, member(exchange, described))));
   }
@@ -174,14 +168,14 @@ public final class GroupsV3 {
   private CompletionStage<HttpResponse> assignments(Exchange exchange) {
     ResourcesV3 resources = in(exchange);
     String group = groupOf(exchange);
-    return consumerGroup(exchange)
+    return described(exchange)
         .thenApply(described -> {
           DescribedGroupMember member = member(exchange, described);
           String path = path(group) + "/consumers/" + member.memberId() + "/assignments";
           return resources.list(
               "KafkaConsumerAssignmentList",
               path,
-              assigned(member).stream()
+              assigned(described, member).stream()
                   .map(partition -> assignment(resources, group, member.memberId(), partition))
                   .toList());
         });
@@ -192,10 +186,10 @@ public final class GroupsV3 {
     String group = groupOf(exchange);
     TopicPartition partition =
         new TopicPartition(exchange.path("topic_name"), exchange.pathInt("partition_id"));
-    return consumerGroup(exchange)
+    return described(exchange)
         .thenApply(described -> {
           DescribedGroupMember member = member(exchange, described);
-          if (!assigned(member).contains(partition)) {
+          if (!assigned(described, member).contains(partition)) {
             throw new HttpFailure(
                 404, 404, "member " + member.memberId() + " is not assigned " + partition);
           }
@@ -222,8 +216,8 @@ public final class GroupsV3 {
     return answer;
   }
 
-  private static List<TopicPartition> assigned(DescribedGroupMember member) {
-    return member.memberAssignment().length == 0
+  private static List<TopicPartition> assigned(DescribedGroup group, DescribedGroupMember member) {
+    return !isOfConsumers(group) || member.memberAssignment().length == 0
         ? List.of()
         : ConsumerProtocol.deserializeAssignment(ByteBuffer.wrap(member.memberAssignment()))
             .partitions();
@@ -243,7 +237,7 @@ public final class GroupsV3 {
   }
 
   private CompletionStage<List<Lag>> lagsOf(Exchange exchange) {
-    return consumerGroup(exchange)
+    return described(exchange)
         .thenCombine(new Groups(exchange.apis()).committed(groupOf(exchange), null), Map::entry)
         .thenCompose(known -> {
           List<TopicPartition> there =
@@ -255,7 +249,9 @@ public final class GroupsV3 {
                 known
                     .getKey()
                     .members()
-                    .forEach(member -> assigned(member).forEach(each -> readers.put(each, member)));
+                    .forEach(member ->
+                        assigned(known.getKey(), member)
+                            .forEach(each -> readers.put(each, member)));
                 List<Lag> lags = new ArrayList<>();
                 for (TopicPartition each : there) {
                   Groups.Committed committed = known.getValue().get(each);

@@ -424,7 +424,7 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
 
     /** Adds a record to what is sent; false where the reader does not want it. */
     private boolean offer(TopicPartition partition, Record record) {
-      ShownRecord shown = plan.decoding().show(partition.topic(), record);
+      ShownRecord shown = plan.decoding().show(record);
       if (!plan.query().filter().accepts(shown)) {
         return false;
       }

@@ -22,6 +22,7 @@ import io.milena.http.Exchange;
 import io.milena.http.HttpFailure;
 import io.milena.http.HttpNode;
 import io.milena.http.group.GroupMembers;
+import io.milena.http.schema.RecordDecoder;
 import io.milena.http.transport.HttpSocket;
 import io.milena.http.view.RecordJson;
 import java.util.List;
@@ -44,7 +45,8 @@ public final class StreamEndpoints {
    * @param feeds partitions to read
    * @param executor runs what wakes streams whose topics change
    */
-  public StreamEndpoints(HttpNode node, Feeds feeds, GroupMembers members, Executor executor) {
+  public StreamEndpoints(
+      HttpNode node, Feeds feeds, GroupMembers members, RecordDecoder decoder, Executor executor) {
     this.context =
         new StreamContext(
             node,
@@ -53,7 +55,7 @@ public final class StreamEndpoints {
             members,
             new AtomicInteger(),
             new LongAdder());
-    this.planner = new StreamPlanner(context);
+    this.planner = new StreamPlanner(context, decoder);
   }
 
   /** What it serves. */

@@ -5,6 +5,7 @@ import io.milena.http.HttpFailure;
 import io.milena.http.PartitionOffsets;
 import io.milena.http.group.GroupMember;
 import io.milena.http.group.Groups;
+import io.milena.http.schema.RecordDecoder;
 import io.milena.http.view.Decoding;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.TopicImage;
@@ -42,9 +43,11 @@ final class StreamPlanner {
   private static final Duration LEADER_WAIT = Duration.ofSeconds(5);
 
   private final StreamContext context;
+  private final RecordDecoder decoder;
 
-  StreamPlanner(StreamContext context) {
+  StreamPlanner(StreamContext context, RecordDecoder decoder) {
     this.context = context;
+    this.decoder = decoder;
   }
 
   /**
@@ -53,7 +56,9 @@ final class StreamPlanner {
    * @return fails with 400 for what the request should not say, with 404 for a topic there is not
    */
   CompletionStage<StreamPlan> plan(Exchange exchange) {
-    return committed(exchange).thenCompose(committed -> plan(exchange, committed));
+    return Decoding.of(exchange, decoder)
+        .thenCompose(decoding ->
+            committed(exchange).thenCompose(committed -> plan(exchange, decoding, committed)));
   }
 
   private CompletionStage<Map<TopicPartition, Groups.Committed>> committed(Exchange exchange) {
@@ -71,7 +76,7 @@ final class StreamPlanner {
    * @param committed where partitions begin that {@code from} says nothing of
    */
   private CompletionStage<StreamPlan> plan(
-      Exchange exchange, Map<TopicPartition, Groups.Committed> committed) {
+      Exchange exchange, Decoding decoding, Map<TopicPartition, Groups.Committed> committed) {
     TopicSelection topics = TopicSelection.parse(exchange.queryAll("topics"));
     MetadataImage image = context.node().metadata().image();
     topics.check(image, exchange.client());
@@ -163,7 +168,7 @@ final class StreamPlanner {
                   Map.copyOf(first),
                   Map.copyOf(ends),
                   query,
-                  Decoding.NONE,
+                  decoding,
                   exchange.query("limit").isPresent()
                       ? OptionalLong.of(exchange.queryLong("limit", 0, 1, Long.MAX_VALUE))
                       : OptionalLong.empty(),

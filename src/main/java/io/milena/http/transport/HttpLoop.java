@@ -7,7 +7,6 @@ import io.milena.files.Shortage;
 import io.milena.wire.PeerLog;
 import io.milena.wire.transport.TlsContext;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.net.StandardSocketOptions;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
@@ -30,7 +29,7 @@ import org.slf4j.LoggerFactory;
 public final class HttpLoop {
 
   private static final Logger LOG = LoggerFactory.getLogger(HttpLoop.class);
-  private static final int BACKLOG = 1024;
+
   private static final long LOOK_INTERVAL_MS = 500;
   private static final Duration STOP_GRACE = Duration.ofMillis(500);
 
@@ -41,7 +40,7 @@ public final class HttpLoop {
 
   private final Selector selector;
   private final ServerSocketChannel listener;
-  private final InetSocketAddress address;
+
   private final @Nullable TlsContext tls;
   private final PeerLog log;
   private final HttpLimits limits;
@@ -76,11 +75,10 @@ public final class HttpLoop {
       HttpLimits limits,
       Clock clock,
       Executor executor,
-      Consumer<HttpSocket> begin)
-      throws IOException {
+      Consumer<HttpSocket> begin) {
     this.selector = selector;
     this.listener = listener;
-    this.address = (InetSocketAddress) listener.getLocalAddress();
+
     this.tls = tls;
     this.log = log;
     this.limits = limits;
@@ -91,16 +89,15 @@ public final class HttpLoop {
   }
 
   /**
-   * Listens; {@link #start} has it accept.
+   * Takes a socket over; {@link #start} has it accept.
    *
    * @param tls encrypts the connections; null where they are not encrypted
    * @param log is told of those whose handshake fails
    * @param executor serves the connections
    * @param begin takes a connection whose first bytes have come; run by the executor
-   * @throws IOException when the address cannot be listened on
    */
-  public static HttpLoop bind(
-      InetSocketAddress address,
+  public static HttpLoop on(
+      ListeningSocket socket,
       @Nullable TlsContext tls,
       PeerLog log,
       HttpLimits limits,
@@ -109,11 +106,9 @@ public final class HttpLoop {
       Consumer<HttpSocket> begin)
       throws IOException {
     Selector selector = Selector.open();
-    ServerSocketChannel listener = ServerSocketChannel.open();
+    ServerSocketChannel listener = socket.handOver();
     try {
-      listener.setOption(StandardSocketOptions.SO_REUSEADDR, true);
-      listener.bind(address, BACKLOG);
-      listener.configureBlocking(false);
+
       listener.register(selector, SelectionKey.OP_ACCEPT);
       return new HttpLoop(selector, listener, tls, log, limits, clock, executor, begin);
     } catch (IOException | RuntimeException failure) {
@@ -126,11 +121,6 @@ public final class HttpLoop {
   /** Begins to accept. */
   public void start() {
     thread.start();
-  }
-
-  /** Where it listens, with the port it got. */
-  public InetSocketAddress address() {
-    return address;
   }
 
   /** Connections that are open now. */

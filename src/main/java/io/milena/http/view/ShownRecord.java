@@ -1,8 +1,8 @@
 package io.milena.http.view;
 
 import java.nio.ByteBuffer;
-import java.util.function.Function;
 import org.apache.kafka.common.record.internal.Record;
+import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
 /** A record as a reader is shown it. Key and value are decoded once, and only if looked at. */
@@ -22,13 +22,13 @@ public final class ShownRecord {
   record Schema(int id, String type) {}
 
   private final Record stored;
-  private final Function<ByteBuffer, Data> decoder;
+  private final Decoding decoding;
   private @Nullable Data key;
   private @Nullable Data value;
 
-  ShownRecord(Record stored, Function<ByteBuffer, Data> decoder) {
+  ShownRecord(Record stored, Decoding decoding) {
     this.stored = stored;
-    this.decoder = decoder;
+    this.decoding = decoding;
   }
 
   /** As it is in the log. */
@@ -38,19 +38,25 @@ public final class ShownRecord {
 
   Data key() {
     if (key == null) {
-      key = decode(stored.key());
+      key = decode(stored.key(), true);
     }
     return key;
   }
 
   Data value() {
     if (value == null) {
-      value = decode(stored.value());
+      value = decode(stored.value(), false);
     }
     return value;
   }
 
-  private Data decode(@Nullable ByteBuffer bytes) {
-    return bytes == null ? new Data(null, null) : decoder.apply(bytes);
+  private Data decode(@Nullable ByteBuffer bytes, boolean isKey) {
+    return decoding
+        .decode(bytes, stored, isKey)
+        .map(decoded ->
+            new Data(
+                ByteBuffer.wrap(Utils.utf8(decoded.json())),
+                new Schema(decoded.id(), decoded.type())))
+        .orElseGet(() -> new Data(bytes, null));
   }
 }

@@ -7,6 +7,7 @@ import com.typesafe.config.ConfigValueType;
 import io.milena.http.HttpSettings;
 import io.milena.http.transport.HttpLimits;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -35,13 +36,18 @@ public final class HttpPortSettings {
   public static HttpSettings of(NodeConfig config) {
     Config akka = config.akka();
     return new HttpSettings(
-        config.http().host(),
-        config.http().port(),
+        ownHosts(config),
+        value(
+            akka,
+            "hosts",
+            setting -> words(akka, setting),
+            hosts -> hosts.stream().allMatch(each -> each.matches("\\*|[a-z0-9._-]+")),
+            "write names without scheme and port, several between commas, or * for any"),
         config.security().http(),
         value(
             akka,
             "cors-origins",
-            setting -> origins(akka, setting),
+            setting -> words(akka, setting),
             origins -> origins.stream().allMatch(each -> ORIGIN.matcher(each).matches()),
             "write origins as browsers send them, such as https://console.example or"
                 + " http://127.0.0.1:3000, several between commas, or * for any"),
@@ -71,6 +77,27 @@ public final class HttpPortSettings {
     return address;
   }
 
+  /** Where a node tries to listen first that is told no address. */
+  static HostPort automatic(Config akka) {
+    return new HostPort(
+        "127.0.0.1",
+        value(
+            akka,
+            "first-port",
+            akka::getInt,
+            port -> port >= 0 && port <= 0xFFFF,
+            "it must be a port, up to 65535"));
+  }
+
+  private static Set<String> ownHosts(NodeConfig config) {
+    List<HostPort> own = new ArrayList<>(List.of(config.http()));
+    advertised(config).ifPresent(text -> own.add(HostPort.parse(ADVERTISED, text)));
+    config.listeners().all().forEach(listener -> listener.advertised().ifPresent(own::add));
+    return own.stream()
+        .map(each -> each.host().toLowerCase(Locale.ROOT))
+        .collect(Collectors.toSet());
+  }
+
   private static Duration duration(Config akka, String name) {
     return value(
         akka,
@@ -96,7 +123,7 @@ public final class HttpPortSettings {
   }
 
   /** One, several between commas, or a list; on the command line a list comes as text. */
-  private static Set<String> origins(Config config, String setting) {
+  private static Set<String> words(Config config, String setting) {
     List<String> texts;
     if (config.getValue(setting).valueType() != ConfigValueType.STRING) {
       texts = config.getStringList(setting);

@@ -18,7 +18,8 @@ import java.util.Optional;
  * @param kafka the settings with Kafka's names, as strings
  * @param listeners for the Kafka protocol
  * @param security what they ask of connections; its certificates are renewed while the node runs
- * @param http where to listen for HTTP, port -1 (the default) for not at all
+ * @param http where to listen for HTTP, port -1 for not at all
+ * @param isHttpAutomatic whether nobody has named that address, so that another port will do
  * @param cluster how the node belongs to a cluster
  * @param akka Akka's settings and Milena's own dispatchers
  */
@@ -28,6 +29,7 @@ public record NodeConfig(
     ListenerSettings listeners,
     NodeSecurity security,
     HostPort http,
+    boolean isHttpAutomatic,
     ClusterSettings cluster,
     Config akka) {
 
@@ -38,6 +40,8 @@ public record NodeConfig(
 
   /** Before the address of an HTTP port that speaks TLS. */
   private static final String HTTPS = "https://";
+
+  private static final String AUTO = "auto";
 
   /**
    * Puts a configuration together.
@@ -55,13 +59,16 @@ public record NodeConfig(
         ListenerSettings.of(kafka, isSecured ? Optional.empty() : options.kafka());
     String httpAddress = options.http().orElseGet(() -> akka.getString("milena.http"));
     HostPort http =
-        httpAddress.equals("off")
-            ? new HostPort("", -1)
-            : HostPort.parse(
-                "--http",
-                httpAddress.startsWith(HTTPS)
-                    ? httpAddress.substring(HTTPS.length())
-                    : httpAddress);
+        switch (httpAddress) {
+          case "off" -> new HostPort("", -1);
+          case AUTO -> HttpPortSettings.automatic(akka);
+          default ->
+              HostPort.parse(
+                  "--http",
+                  httpAddress.startsWith(HTTPS)
+                      ? httpAddress.substring(HTTPS.length())
+                      : httpAddress);
+        };
     boolean isHttpEncrypted = http.port() >= 0 && (isSecured || httpAddress.startsWith(HTTPS));
     return new NodeConfig(
         options.dataDirectory(),
@@ -71,6 +78,7 @@ public record NodeConfig(
             ? NodeSecurity.later(kafka, listeners, isHttpEncrypted)
             : NodeSecurity.of(kafka, listeners, isHttpEncrypted),
         http,
+        httpAddress.equals(AUTO),
         ClusterSettings.of(options, akka, listeners),
         akka);
   }
@@ -82,7 +90,14 @@ public record NodeConfig(
    */
   public NodeConfig at(ListenerSettings bound, NodeImage.ClusterAddress clusterAddress) {
     return new NodeConfig(
-        dataDirectory, kafka, bound, security, http, cluster.at(clusterAddress.port()), akka);
+        dataDirectory,
+        kafka,
+        bound,
+        security,
+        http,
+        isHttpAutomatic,
+        cluster.at(clusterAddress.port()),
+        akka);
   }
 
   /** Whether clients log in over TLS and need rights, and nodes join by a token. */

@@ -12,7 +12,7 @@ import java.util.Optional;
  *
  * @param dataDirectory {@code --data}
  * @param kafka {@code --kafka HOST:PORT}
- * @param http {@code --http HOST:PORT}, or off
+ * @param http {@code --http HOST:PORT}, auto, or off
  * @param cluster {@code --cluster HOST:PORT}: where the other nodes reach this one
  * @param join {@code --join HOST:PORT[,HOST:PORT...]}: Kafka listeners of the cluster's nodes; or
  *     none, to found a cluster alone though a file names nodes to join

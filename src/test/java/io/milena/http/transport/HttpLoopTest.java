@@ -26,11 +26,15 @@ class HttpLoopTest {
   private final List<HttpSocket> begun = new ArrayList<>();
   private final List<Socket> clients = new ArrayList<>();
   private HttpLoop loop;
+  private int port;
 
   private void start(Duration idleTimeout) throws IOException {
+    ListeningSocket socket =
+        ListeningSocket.at(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+    port = socket.address().getPort();
     loop =
-        HttpLoop.bind(
-            new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+        HttpLoop.on(
+            socket,
             null,
             new PeerLog(Clock.system(), _ -> {}),
             new HttpLimits(100, LONG, idleTimeout, LONG),
@@ -50,7 +54,7 @@ class HttpLoopTest {
   }
 
   private Socket connect() throws IOException {
-    Socket client = new Socket(loop.address().getAddress(), loop.address().getPort());
+    Socket client = new Socket(InetAddress.getLoopbackAddress(), port);
     clients.add(client);
     return client;
   }

@@ -57,7 +57,7 @@ class RecordFilterTest {
             .next();
     assertThat(
             new RecordFilter(asked -> asked.equals(name) ? List.of(filter) : List.of())
-                .accepts(Decoding.NONE.show("t", record)))
+                .accepts(Decoding.NONE.show(record)))
         .isEqualTo(isFound);
   }
 }

@@ -1,0 +1,80 @@
+package io.milena.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.common.utils.Utils;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The HTTP port of a node that is told no address for it. */
+@Timeout(120)
+class HttpListenerTest {
+
+  @TempDir private Path data;
+
+  private TestNode start(int firstPort) {
+    return TestNode.start(
+        data,
+        Map.of(
+            "milena.http",
+            "auto",
+            "milena.http-port.first-port",
+            "" + firstPort,
+            "milena.http-port.advertised",
+            "Node.example:80"));
+  }
+
+  private static String ask(int port, String host) throws IOException {
+    try (Socket socket = new Socket("127.0.0.1", port)) {
+      socket
+          .getOutputStream()
+          .write(
+              Utils.utf8(
+                  "GET /topics HTTP/1.1\r\nHost: " + host + "\r\nConnection: close\r\n\r\n"));
+      return Utils.utf8(socket.getInputStream().readAllBytes());
+    }
+  }
+
+  private static long servingThreads() {
+    return Thread.getAllStackTraces().keySet().stream()
+        .filter(thread -> thread.getName().equals("milena-http"))
+        .count();
+  }
+
+  @Test
+  void itTakesAnotherPortServesFromTheFirstClientOnAndOnlyByItsOwnNames() throws Exception {
+    int port;
+    try (ServerSocket taken = new ServerSocket(0);
+        TestNode unused = start(taken.getLocalPort())) {
+      port = URI.create(unused.http()).getPort();
+      assertThat(port).isNotEqualTo(taken.getLocalPort());
+      assertThat(Banner.of(unused.node(), 0, ""))
+          .endsWith(" http://127.0.0.1:" + port + "/console/\n");
+    }
+    try (TestNode node = start(port)) {
+      assertThat(node.http()).as("the unused port was given back").endsWith(":" + port);
+      long before = servingThreads();
+      for (String host :
+          List.of(
+              "localhost:1", "app.LOCALHOST", "10.0.0.1", "[::1]", "[::1]:80", "node.example")) {
+        assertThat(ask(port, host)).as(host).startsWith("HTTP/1.1 200");
+      }
+      assertThat(servingThreads()).isEqualTo(before + 1);
+      for (String host :
+          List.of("evil.example", "127.0.0.1.evil.example", "localhost.evil", "notlocalhost")) {
+        assertThat(ask(port, host + ":" + port))
+            .startsWith("HTTP/1.1 403")
+            .contains("milena.http-port.hosts=" + host);
+      }
+      assertThat(ask(port, "{odd}.evil.example")).startsWith("HTTP/1.1 40");
+    }
+  }
+}
