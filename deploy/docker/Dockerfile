@@ -13,6 +13,7 @@ RUN apt-get update && apt-get install -y --no-install-recommends netcat-openbsd 
 WORKDIR /opt/milena
 COPY --from=build /src/target/milena-*.jar target/
 COPY --from=build /src/target/lib target/lib
+COPY --from=build /src/target/connect target/connect
 COPY config config
 COPY bin bin
 COPY deploy/docker deploy/docker

@@ -23,7 +23,8 @@ class ArchitectureTest {
       "io.milena.metadata(|.image|.image.security|.command|.config|.placement)";
 
   /** Whose packages below know each other in one direction only. */
-  private static final List<String> DIVIDED = List.of("log", "metadata", "wire.handler", "node");
+  private static final List<String> DIVIDED =
+      List.of("log", "metadata", "wire.handler", "node", "pipeline", "connect");
 
   private static final SliceAssignment EACH_PACKAGE =
       new SliceAssignment() {
@@ -79,6 +80,10 @@ class ArchitectureTest {
           .definedBy("io.milena.cluster")
           .layer("schema")
           .definedBy("io.milena.schema..")
+          .layer("pipeline")
+          .definedBy("io.milena.pipeline..")
+          .layer("connect")
+          .definedBy("io.milena.connect..")
           .layer("edges")
           .definedBy("io.milena.wire..", "io.milena.http..")
           .layer("node")
@@ -89,6 +94,14 @@ class ArchitectureTest {
           .mayNotAccessAnyLayer()
           .whereLayer("files")
           .mayOnlyBeAccessedByLayers("log", "journal", "actors", "edges", "node", "cli")
+          .whereLayer("pipeline")
+          .mayOnlyAccessLayers("common")
+          .whereLayer("pipeline")
+          .mayOnlyBeAccessedByLayers("connect", "edges", "cli")
+          .whereLayer("connect")
+          .mayOnlyAccessLayers("common", "pipeline")
+          .whereLayer("connect")
+          .mayNotBeAccessedByAnyLayer()
           .whereLayer("cli")
           .mayNotBeAccessedByAnyLayer()
           .whereLayer("node")
@@ -179,6 +192,21 @@ class ArchitectureTest {
               com.tngtech.archunit.lang.conditions.ArchConditions.not(
                   com.tngtech.archunit.lang.conditions.ArchConditions.callMethod(
                       System.class, "currentTimeMillis")));
+
+  /** The compiler sees these libraries; a node and the commands do not. */
+  @ArchTest
+  static final ArchRule onlyWorkersKnowConnect =
+      noClasses()
+          .that()
+          .resideOutsideOfPackage("io.milena.connect..")
+          .should()
+          .dependOnClassesThat()
+          .resideInAnyPackage(
+              "org.apache.kafka.connect..",
+              "jakarta..",
+              "org.eclipse.jetty..",
+              "org.glassfish..",
+              "io.github.classgraph..");
 
   /** Packages that were one: what they were divided by stays. */
   @ArchTest

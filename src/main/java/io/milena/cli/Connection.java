@@ -83,6 +83,11 @@ public final class Connection {
     return bootstrap;
   }
 
+  /** The client properties by which the caller logs in. */
+  public Map<String, String> given() {
+    return Utils.propsToStringMap(givenProperties(bootstrap));
+  }
+
   /** Points the clients at another cluster than the options say. */
   void bootstrap(String address) {
     bootstrap = address;
@@ -206,7 +211,7 @@ public final class Connection {
 
   /** Asks Milena's nodes what stock clients have no request for. */
   public PrivateClient privateClient() {
-    Map<String, String> given = Utils.propsToStringMap(givenProperties(bootstrap));
+    Map<String, String> given = given();
     SecurityProtocol protocol = protocol(given);
     try {
       return PrivateClient.ofStranger(
@@ -225,7 +230,7 @@ public final class Connection {
 
   /** The authority of the cluster, which it has shown and this machine trusts. */
   X509Certificate authority() {
-    Map<String, String> given = Utils.propsToStringMap(givenProperties(bootstrap));
+    Map<String, String> given = given();
     if (!isEncrypted(protocol(given))) {
       throw CliException.usage(
           "the cluster at %s is not a secured one (start --secure): nodes join it without a token"
@@ -256,7 +261,7 @@ public final class Connection {
    * Fails where no Kafka listener answers, with what is there instead. Who says how long to wait
    * may be about to start a node where nobody listens.
    */
-  private void requireReachable(boolean isPlaintext) {
+  public void requireReachable(boolean isPlaintext) {
     long deadlineNanos = System.nanoTime() + timeout().toNanos();
     List<String> reasons;
     do {

@@ -4,6 +4,7 @@ import io.milena.cli.acls.AclsCommand;
 import io.milena.cli.certs.CertsCommand;
 import io.milena.cli.cluster.ClusterCommand;
 import io.milena.cli.cluster.ReadyCommand;
+import io.milena.cli.connect.ConnectCommand;
 import io.milena.cli.groups.GroupsCommand;
 import io.milena.cli.kafka.KafkaTools;
 import io.milena.cli.log.LogCommand;
@@ -42,6 +43,7 @@ import picocli.CommandLine.ScopeType;
       ConsumeCommand.class,
       GroupsCommand.class,
       TransactionsCommand.class,
+      ConnectCommand.class,
       UsersCommand.class,
       AclsCommand.class,
       CertsCommand.class,

@@ -22,6 +22,7 @@ import io.milena.http.login.HttpLogins;
 import io.milena.http.login.UserEndpoints;
 import io.milena.http.metrics.NodeMetrics;
 import io.milena.http.peer.HttpAddresses;
+import io.milena.http.pipelines.PipelineEndpoints;
 import io.milena.http.produce.ProduceSocket;
 import io.milena.http.produce.RecordProducer;
 import io.milena.http.produce.Topics;
@@ -126,7 +127,9 @@ public final class HttpPort {
     List<Endpoint> whenReady =
         new ArrayList<>(new SegmentEndpoints(partitions, node.clock()).endpoints());
     whenReady.addAll(streams.endpoints());
-    whenReady.addAll(new RecordEndpoints(node, feeds, bodies, producer, decoder).endpoints());
+    RecordEndpoints records = new RecordEndpoints(node, feeds, bodies, producer, decoder);
+    whenReady.addAll(records.endpoints());
+    whenReady.addAll(new PipelineEndpoints(node, records.tails(), bodies, producer).endpoints());
     whenReady.addAll(new ProduceSocket(topics, producer, materializer).endpoints());
     whenReady.addAll(new Transactions(node, apis, bodies, topics, producer).endpoints());
     whenReady.addAll(new AclEndpoint(node).endpoints());

@@ -10,8 +10,6 @@ import io.milena.security.CertificateAuthority;
 import io.milena.security.CertificateAuthority.Identity;
 import io.milena.security.JoinToken;
 import io.milena.security.Pem;
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
@@ -49,14 +47,7 @@ class SecuredNodeCommandsTest {
   }
 
   private static String run(int exitCode, String arguments) {
-    StringWriter out = new StringWriter();
-    int ended =
-        Main.commandLine(false)
-            .setOut(new PrintWriter(out))
-            .setErr(new PrintWriter(out))
-            .execute(arguments.split(" ", -1));
-    assertThat(ended).as(out.toString()).isEqualTo(exitCode);
-    return out.toString();
+    return Commands.run(exitCode, arguments.split(" ", -1));
   }
 
   private static String ofNode() {

@@ -3,8 +3,6 @@ package io.milena.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.node.TestNode;
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -44,16 +42,10 @@ class SecurityCommandsTest {
   }
 
   private static String run(int exitCode, String... arguments) {
-    StringWriter out = new StringWriter();
-    int ended =
-        Main.commandLine(false)
-            .setOut(new PrintWriter(out))
-            .setErr(new PrintWriter(out))
-            .execute(
-                Stream.concat(Stream.of(arguments), Stream.of("--bootstrap", node.bootstrap()))
-                    .toArray(String[]::new));
-    assertThat(ended).as(out.toString()).isEqualTo(exitCode);
-    return out.toString();
+    return Commands.run(
+        exitCode,
+        Stream.concat(Stream.of(arguments), Stream.of("--bootstrap", node.bootstrap()))
+            .toArray(String[]::new));
   }
 
   private static String run(int exitCode, String arguments) {

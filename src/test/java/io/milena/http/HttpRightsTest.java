@@ -71,6 +71,11 @@ class HttpRightsTest {
       GET /stream                                             | topics=guarded&follow=false&group=watchers&share=false&from=committed | | READ TOPIC, DESCRIBE GROUP
       GET /records                                            | topic=guarded | | READ TOPIC
       POST /records:resend                                    | | {"topic": "guarded", "records": [{"partition": 0, "offset": 0}], "to": "same"} | READ TOPIC, WRITE TOPIC
+      GET /pipelines                                          | | | READ TOPIC connect-reports
+      GET /pipelines:examples                                 | | | READ TOPIC connect-reports
+      PUT /pipelines/{name}                                   | | {"text": "a=b"} | READ TOPIC connect-reports, READ TOPIC connect-requests, WRITE TOPIC connect-requests
+      POST /pipelines/{name}                                  | | {"action": "pause"} | READ TOPIC connect-reports, READ TOPIC connect-requests, WRITE TOPIC connect-requests
+      DELETE /pipelines/{name}                                | | | READ TOPIC connect-reports, READ TOPIC connect-requests, WRITE TOPIC connect-requests
       GET /produce                                            | topic=guarded | | WRITE TOPIC
       POST /transactions                                      | | {"records": [{"topic": "guarded", "value": 1}]} | WRITE TOPIC
       POST /transactions                                      | | {"records": [{"topic": "free", "value": 1}], "group": "watchers", "position": "guarded:0=1"} | READ TOPIC, READ GROUP
@@ -241,7 +246,7 @@ class HttpRightsTest {
               AclOperation.valueOf(right.split(" ")[0]),
               type,
               switch (type) {
-                case TOPIC -> TOPIC;
+                case TOPIC -> right.split(" ").length > 2 ? right.split(" ")[2] : TOPIC;
                 case GROUP -> GROUP;
                 default -> Resource.CLUSTER_NAME;
               }));

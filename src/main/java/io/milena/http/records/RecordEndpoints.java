@@ -67,6 +67,11 @@ public final class RecordEndpoints {
         new Endpoint("POST", "/records:resend", this::resend));
   }
 
+  /** For other endpoints that read records. */
+  public Tails tails() {
+    return new Tails(feeds, searchers);
+  }
+
   private TopicImage toRead(Exchange exchange, String name) {
     if (name.isEmpty()) {
       throw HttpFailure.badRequest("topic is missing: say of which topic the records are");

@@ -3,9 +3,9 @@ package io.milena.node.settings;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigObject;
 import com.typesafe.config.ConfigUtil;
+import io.milena.common.Spelling;
 import io.milena.metadata.config.ConfigDefinitions;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -36,9 +36,7 @@ public final class UnknownSettings {
 
   private static String describe(String name, Collection<String> known) {
     String meant =
-        known.stream()
-            .min(Comparator.comparingInt(each -> distance(name, each)))
-            .filter(each -> distance(name, each) <= name.length() / 4)
+        Spelling.nearest(name, known, name.length() / 4)
             .map(each -> "did you mean " + each + "?")
             .orElse("check its spelling");
     return "setting %s is ignored, as no node knows it: %s".formatted(name, meant);
@@ -60,23 +58,5 @@ public final class UnknownSettings {
         names.add(name);
       }
     });
-  }
-
-  /** How many letters to change, add or leave out to get from one to the other (Levenshtein). */
-  private static int distance(String from, String to) {
-    int[] costs = new int[to.length() + 1];
-    for (int j = 0; j < costs.length; j++) {
-      costs[j] = j;
-    }
-    for (int i = 1; i <= from.length(); i++) {
-      int diagonal = costs[0];
-      costs[0] = i;
-      for (int j = 1; j < costs.length; j++) {
-        int changed = diagonal + (from.charAt(i - 1) == to.charAt(j - 1) ? 0 : 1);
-        diagonal = costs[j];
-        costs[j] = Math.min(changed, 1 + Math.min(costs[j], costs[j - 1]));
-      }
-    }
-    return costs[to.length()];
   }
 }

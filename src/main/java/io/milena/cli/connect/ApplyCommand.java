@@ -1,0 +1,137 @@
+package io.milena.cli.connect;
+
+import io.milena.cli.ExitCode;
+import io.milena.cli.Output;
+import io.milena.notation.Utf8;
+import io.milena.pipeline.Causes;
+import io.milena.pipeline.Finding;
+import io.milena.pipeline.Finding.Severity;
+import io.milena.pipeline.Finding.Step;
+import io.milena.pipeline.PipelineFile;
+import io.milena.pipeline.message.Messages;
+import io.milena.pipeline.message.Verdict;
+import io.milena.pipeline.message.WorkerRequest;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Applies pipelines, or tries them. */
+@Command(
+    name = "apply",
+    mixinStandardHelpOptions = true,
+    sortOptions = false,
+    description = {
+      "Make pipelines what their files say, or try them first.",
+      "With a directory, those that came from there and have no file any more are removed."
+    },
+    footerHeading = "%nExamples:%n",
+    footer = {
+      "  bin/milena connect apply pipelines --dry-run",
+      "  bin/milena connect apply pipelines/shop.properties",
+      "",
+      "Exit code 2: a file has faults. That one is not applied, the others are."
+    })
+final class ApplyCommand implements Callable<Integer> {
+
+  private static final int SHOWN_CHARACTERS_MAX = 240;
+
+  @Parameters(
+      paramLabel = "FILE|DIR",
+      description = "NAME.properties or NAME.json, or a directory of them.")
+  private Path path = Path.of("");
+
+  @Option(
+      names = "--dry-run",
+      description =
+          "Change nothing: check settings, values, topics and rights, log in to the other system,"
+              + " and show three real records after each transform.")
+  private boolean isDryRun;
+
+  @Mixin private Workers workers = new Workers();
+  @Mixin private Output output = new Output();
+
+  @Override
+  public Integer call() throws IOException, ExecutionException, InterruptedException {
+    List<Verdict> verdicts =
+        workers.ask(
+            WorkerRequest.of(
+                isDryRun ? WorkerRequest.Action.DRY_RUN : WorkerRequest.Action.APPLY,
+                Files.isDirectory(path) ? PipelineFile.nameOf(path) : "",
+                PipelineFile.read(path)));
+    if (verdicts.isEmpty()) {
+      output.remark(path + " has no NAME.properties and no NAME.json");
+    }
+    if (output.isJson()) {
+      output.json(Messages.tree(verdicts));
+    } else {
+      verdicts.forEach(this::print);
+    }
+    return verdicts.stream().allMatch(each -> each.faults().isEmpty())
+        ? ExitCode.OK
+        : ExitCode.USAGE;
+  }
+
+  private void print(Verdict verdict) {
+    output.line(verdict.name() + ": " + (isDryRun ? "would be " : "") + word(verdict.change()));
+    verdict.differences().forEach(difference -> output.line("  " + difference));
+    if (!isDryRun) {
+      verdict.findings().stream()
+          .filter(Finding::isComplaint)
+          .forEach(finding -> output.line("  " + text(verdict, finding)));
+    } else if (verdict.change() != Verdict.Change.REMOVED) {
+      printSteps(verdict);
+      verdict.samples().forEach(this::printSample);
+      output.line("");
+    }
+  }
+
+  private void printSteps(Verdict verdict) {
+    int number = 0;
+    for (Step step : Step.values()) {
+      List<Finding> findings =
+          verdict.findings().stream().filter(each -> each.step() == step).toList();
+      Severity worst =
+          findings.stream()
+              .map(Finding::severity)
+              .max(Comparator.naturalOrder())
+              .orElse(Severity.NOTE);
+      output.line(
+          "  %d %-9s %s"
+              .formatted(++number, word(step), worst == Severity.NOTE ? "ok" : word(worst)));
+      findings.forEach(finding -> output.line("      " + text(verdict, finding)));
+    }
+  }
+
+  private void printSample(List<Verdict.Stage> stages) {
+    int width = stages.stream().mapToInt(stage -> stage.name().length()).max().orElse(0);
+    output.line("");
+    for (Verdict.Stage stage : stages) {
+      String record =
+          stage.topic().isEmpty()
+              ? "dropped"
+              : stage.topic()
+                  + "  "
+                  + stage.key()
+                  + "  "
+                  + Causes.shortened(stage.value(), SHOWN_CHARACTERS_MAX);
+      output.line("      " + stage.name() + " ".repeat(width + 2 - stage.name().length()) + record);
+    }
+  }
+
+  private static String text(Verdict verdict, Finding finding) {
+    return Utf8.printable(finding.isComplaint() ? finding.in(verdict.fileName()) : finding.text());
+  }
+
+  static String word(Enum<?> constant) {
+    return constant.name().toLowerCase(Locale.ROOT);
+  }
+}

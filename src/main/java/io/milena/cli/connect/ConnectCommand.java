@@ -1,0 +1,44 @@
+package io.milena.cli.connect;
+
+import io.milena.cli.connect.local.ExampleCommand;
+import io.milena.cli.connect.local.GrantCommand;
+import io.milena.cli.connect.local.InstallCommand;
+import io.milena.cli.connect.local.ListCommand;
+import io.milena.cli.connect.local.LogsCommand;
+import io.milena.cli.connect.local.StartCommand;
+import io.milena.cli.connect.local.StopCommand;
+import picocli.CommandLine.Command;
+
+/** The family of commands about Kafka Connect. */
+@Command(
+    name = "connect",
+    mixinStandardHelpOptions = true,
+    description = "Data in and out without code: pipelines of Kafka Connect.",
+    synopsisSubcommandLabel = "COMMAND",
+    subcommands = {
+      ListCommand.class,
+      InstallCommand.class,
+      ExampleCommand.class,
+      GrantCommand.class,
+      StartCommand.class,
+      StopCommand.class,
+      ApplyCommand.class,
+      StatusCommand.class,
+      LogsCommand.class,
+      ErrorsCommand.class,
+      ActionCommand.Restart.class,
+      ActionCommand.Pause.class,
+      ActionCommand.Resume.class,
+      ActionCommand.Reset.class,
+      ActionCommand.Remove.class
+    },
+    footerHeading = "%nExamples:%n",
+    footer = {
+      "  bin/milena connect install debezium-postgres",
+      "  bin/milena connect example debezium-postgres > shop.properties   # edit it",
+      "  bin/milena connect start --daemon",
+      "  bin/milena connect apply shop.properties --dry-run",
+      "  bin/milena connect apply shop.properties",
+      "  bin/milena connect status"
+    })
+public final class ConnectCommand {}

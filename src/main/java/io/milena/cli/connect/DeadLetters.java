@@ -1,0 +1,159 @@
+package io.milena.cli.connect;
+
+import io.milena.cli.Connection;
+import io.milena.cli.Failures;
+import io.milena.pipeline.message.PipelineStatus;
+import io.milena.pipeline.message.Ranges;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.RecordsToDelete;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+
+/** The dead letters that a pipeline has now. They are read anew for each question, not kept. */
+final class DeadLetters implements AutoCloseable {
+
+  private final Connection connection;
+  private final KafkaConsumer<byte[], byte[]> consumer;
+  private final String pipeline;
+  private final Map<TopicPartition, Long> starts;
+  private final Map<TopicPartition, Long> ends;
+
+  private record Key(TopicPartition partition, ByteBuffer bytes) {}
+
+  DeadLetters(Workers workers, PipelineStatus status) {
+    connection = workers.connection();
+    consumer = workers.consumer();
+    pipeline = status.name();
+    List<TopicPartition> partitions =
+        consumer.partitionsFor(status.deadLetterTopic()).stream()
+            .map(each -> new TopicPartition(each.topic(), each.partition()))
+            .toList();
+    starts = consumer.beginningOffsets(partitions);
+    ends = consumer.endOffsets(partitions);
+  }
+
+  void forEach(java.util.function.Consumer<Letter> action) {
+    read(starts, ends, record -> Letter.of(record, pipeline).ifPresent(action));
+  }
+
+  /** Tells of the chosen ones whether their topic has a later record of the same key. */
+  Predicate<Letter> outdated(Predicate<Letter> chosen) {
+    Map<Key, Long> latest = new HashMap<>();
+    Map<TopicPartition, Long> from = new HashMap<>();
+    forEach(letter -> {
+      if (chosen.test(letter) && letter.record().key() != null) {
+        latest.merge(key(letter), letter.offset(), Math::max);
+        from.merge(letter.origin(), letter.offset(), Math::min);
+      }
+    });
+    consumer
+        .beginningOffsets(from.keySet())
+        .forEach((partition, start) -> from.merge(partition, start, Math::max));
+    read(
+        from,
+        consumer.endOffsets(from.keySet()),
+        record -> {
+          if (record.key() != null) {
+            latest.replace(
+                new Key(
+                    new TopicPartition(record.topic(), record.partition()),
+                    ByteBuffer.wrap(record.key())),
+                record.offset());
+          }
+        });
+    return letter ->
+        letter.record().key() != null && latest.getOrDefault(key(letter), -1L) > letter.offset();
+  }
+
+  private static Key key(Letter letter) {
+    return new Key(letter.origin(), ByteBuffer.wrap(letter.record().key()));
+  }
+
+  long count(Predicate<Letter> which) {
+    AtomicLong count = new AtomicLong();
+    forEach(letter -> count.addAndGet(which.test(letter) ? 1 : 0));
+    return count.get();
+  }
+
+  /**
+   * Takes letters out, and sends some of those back. A log can lose only its beginning: so the
+   * others are appended again first. Cut short, this leaves letters twice, and loses none.
+   */
+  void takeOut(Predicate<Letter> chosen, Predicate<Letter> toSend) {
+    AtomicReference<Exception> failure = new AtomicReference<>();
+    org.apache.kafka.clients.producer.Callback noted =
+        (_, thrown) -> failure.compareAndSet(null, thrown);
+    deleteBefore(starts); // Nothing, but it shows whether one may.
+    try (KafkaProducer<byte[], byte[]> producer = connection.producer(Map.of())) {
+      read(
+          starts,
+          ends,
+          record ->
+              Letter.of(record, pipeline)
+                  .filter(chosen)
+                  .filter(toSend)
+                  .ifPresent(letter -> producer.send(letter.again(), noted)));
+      producer.flush();
+      read(
+          starts,
+          ends,
+          record -> {
+            if (failure.get() == null && Letter.of(record, pipeline).filter(chosen).isEmpty()) {
+              producer.send(
+                  new ProducerRecord<>(
+                      record.topic(),
+                      record.partition(),
+                      record.timestamp(),
+                      record.key(),
+                      record.value(),
+                      record.headers()),
+                  noted);
+            }
+          });
+    }
+    Exception failed = failure.get();
+    if (failed != null) {
+      throw Failures.failed("send the dead letters, which are all still there", failed);
+    }
+    deleteBefore(ends);
+  }
+
+  private void deleteBefore(Map<TopicPartition, Long> offsets) {
+    try (Admin admin = connection.admin()) {
+      Failures.await(
+          admin
+              .deleteRecords(
+                  offsets.entrySet().stream()
+                      .collect(
+                          Collectors.toMap(
+                              Map.Entry::getKey,
+                              each -> RecordsToDelete.beforeOffset(each.getValue()))))
+              .all(),
+          "delete dead letters");
+    }
+  }
+
+  private void read(
+      Map<TopicPartition, Long> from,
+      Map<TopicPartition, Long> to,
+      java.util.function.Consumer<ConsumerRecord<byte[], byte[]>> action) {
+    from.forEach((partition, start) ->
+        Ranges.read(consumer, partition, start, to.getOrDefault(partition, start), action));
+  }
+
+  @Override
+  public void close() {
+    consumer.close();
+  }
+}

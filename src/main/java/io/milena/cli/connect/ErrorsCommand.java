@@ -1,0 +1,196 @@
+package io.milena.cli.connect;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import io.milena.cli.CliException;
+import io.milena.cli.ExitCode;
+import io.milena.cli.Output;
+import io.milena.notation.Utf8;
+import io.milena.pipeline.message.Messages;
+import io.milena.pipeline.message.PipelineStatus;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Shows a sink's dead letters by cause, and sends them back or drops them. */
+@Command(
+    name = "errors",
+    mixinStandardHelpOptions = true,
+    sortOptions = false,
+    description = "Show a sink's dead letters by cause, and send them through again.",
+    footerHeading = "%nExamples:%n",
+    footer = {
+      "  bin/milena connect errors search",
+      "  bin/milena connect errors search --retry --cause 'field [price]'"
+    })
+final class ErrorsCommand implements Callable<Integer> {
+
+  private static final int CAUSES_MAX = 50;
+
+  /** What to do with a letter whose key has a later record. */
+  enum Outdated {
+    SEND,
+    DROP
+  }
+
+  private record Cause(long count, Letter first) {}
+
+  @Parameters(paramLabel = "PIPELINE", description = "Its name.")
+  private String name = "";
+
+  @Option(
+      names = "--cause",
+      paramLabel = "TEXT",
+      description = "Only those whose cause has this text in it.")
+  private String text = "";
+
+  @Option(
+      names = "--retry",
+      description =
+          "Move them back to the end of their topics, where every reader sees them again.")
+  private boolean isRetry;
+
+  @Option(
+      names = "--outdated",
+      paramLabel = "send|drop",
+      description =
+          "With --retry: what becomes of those whose key has a later record, which they would"
+              + " undo.")
+  private @Nullable Outdated outdated;
+
+  @Option(names = "--drop", description = "Delete them.")
+  private boolean isDrop;
+
+  @Mixin private Workers workers = new Workers();
+  @Mixin private Output output = new Output();
+
+  @Override
+  public Integer call() {
+    if (isRetry && isDrop) {
+      throw CliException.usage("say --retry or --drop, not both");
+    }
+    PipelineStatus pipeline = Workers.pipeline(workers.overview(), name);
+    if (pipeline.deadLetterTopic().isEmpty()) {
+      throw new CliException(
+          ExitCode.NOT_FOUND,
+          "%s keeps no dead letters: only sinks with errors.tolerance = all do. 'bin/milena connect status %s' tells of other trouble"
+              .formatted(name, name));
+    }
+    try (DeadLetters letters = new DeadLetters(workers, pipeline)) {
+      if (isRetry || isDrop) {
+        takeOut(letters);
+      } else {
+        show(byCause(letters));
+      }
+    }
+    return ExitCode.OK;
+  }
+
+  private boolean isChosen(Letter letter) {
+    return letter.cause().contains(text);
+  }
+
+  private void takeOut(DeadLetters letters) {
+    Predicate<Letter> toSend =
+        isDrop || outdated == Outdated.SEND
+            ? _ -> isRetry
+            : letters.outdated(this::isChosen).negate();
+    long sent = letters.count(toSend.and(this::isChosen));
+    long dropped = letters.count(this::isChosen) - sent;
+    if (isRetry && outdated == null && dropped > 0) {
+      throw new CliException(
+          ExitCode.CONFLICT,
+          "for %d of %d there is a later record of the same key, which they would undo: say '--outdated drop' for rows of a table, '--outdated send' for events"
+              .formatted(dropped, sent + dropped));
+    }
+    if (sent + dropped > 0) {
+      letters.takeOut(this::isChosen, toSend);
+    }
+    if (output.isJson()) {
+      output.json(Output.object().put("sent", sent).put("dropped", dropped));
+    } else {
+      output.line("%d sent again, %d dropped".formatted(sent, dropped));
+    }
+  }
+
+  private List<Cause> byCause(DeadLetters letters) {
+    Map<String, Cause> causes = new LinkedHashMap<>();
+    AtomicLong others = new AtomicLong();
+    letters.forEach(letter -> {
+      if (isChosen(letter) && (causes.size() < CAUSES_MAX || causes.containsKey(letter.kind()))) {
+        causes.merge(
+            letter.kind(),
+            new Cause(1, letter),
+            (known, _) -> new Cause(known.count + 1, known.first));
+      } else if (isChosen(letter)) {
+        others.incrementAndGet();
+      }
+    });
+    if (others.get() > 0) {
+      output.remark(
+          "%d more have other causes than these: --cause chooses".formatted(others.get()));
+    }
+    return causes.values().stream()
+        .sorted(Comparator.comparingLong(Cause::count).reversed())
+        .toList();
+  }
+
+  private void show(List<Cause> causes) {
+    if (output.isJson()) {
+      ArrayNode all = Output.array();
+      for (Cause cause : causes) {
+        Letter first = cause.first;
+        all.addObject()
+            .put("count", cause.count)
+            .put("cause", first.cause())
+            .putObject("first")
+            .put("topic", first.origin().topic())
+            .put("partition", first.origin().partition())
+            .put("offset", first.offset())
+            .put("timestamp", first.record().timestamp())
+            .put("key", shown(first.record().key()))
+            .put("value", shown(first.record().value()));
+      }
+      output.json(all);
+      return;
+    }
+    for (Cause cause : causes) {
+      Letter first = cause.first;
+      output.line("%d x %s".formatted(cause.count, first.cause()));
+      output.line(
+          "    first  offset %d of %s, %s"
+              .formatted(
+                  first.offset(),
+                  first.origin(),
+                  Instant.ofEpochMilli(first.record().timestamp())));
+      output.line("    key    " + shown(first.record().key()));
+      output.line("    value  " + shown(first.record().value()));
+    }
+    output.remark(
+        causes.isEmpty()
+            ? "no dead letters"
+            : "--retry sends them through again, --drop deletes them");
+  }
+
+  /** Without the schema that JsonConverter puts before the data. */
+  private static String shown(byte @Nullable [] bytes) {
+    return bytes == null
+        ? "null"
+        : Messages.read(bytes, JsonNode.class)
+            .filter(json -> json.has("schema") && json.has("payload"))
+            .map(json -> json.get("payload").toString())
+            .orElseGet(() -> Utf8.printable(new String(bytes, UTF_8)));
+  }
+}

@@ -1,0 +1,119 @@
+package io.milena.cli.connect;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.milena.cli.CliException;
+import io.milena.cli.Connection;
+import io.milena.cli.ExitCode;
+import io.milena.cli.connect.local.GroupOption;
+import io.milena.pipeline.message.Messages;
+import io.milena.pipeline.message.Overview;
+import io.milena.pipeline.message.PipelineStatus;
+import io.milena.pipeline.message.Verdict;
+import io.milena.pipeline.message.WorkerAnswer;
+import io.milena.pipeline.message.WorkerReport;
+import io.milena.pipeline.message.WorkerRequest;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import picocli.CommandLine.Mixin;
+
+/** The options that name a group of workers, and the talk with them. */
+final class Workers {
+
+  @Mixin private GroupOption option = new GroupOption();
+  @Mixin private Connection connection = new Connection();
+
+  Connection connection() {
+    return connection;
+  }
+
+  /** A consumer that leaves no long fetch behind, for which its next request would wait. */
+  KafkaConsumer<byte[], byte[]> consumer() {
+    return connection.consumer(
+        Map.of(
+            ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG,
+            "100",
+            ConsumerConfig.ISOLATION_LEVEL_CONFIG,
+            "read_committed"));
+  }
+
+  /** Of at least one worker. */
+  Overview overview() {
+    try (KafkaConsumer<byte[], byte[]> consumer = consumer()) {
+      Overview overview = Overview.read(consumer, option.group());
+      if (overview.workers().isEmpty()) {
+        throw new CliException(ExitCode.UNREACHABLE, option.group().absence());
+      }
+      return overview;
+    }
+  }
+
+  static PipelineStatus pipeline(Overview overview, String name) {
+    return overview.pipelines().stream()
+        .filter(each -> each.name().equals(name))
+        .findFirst()
+        .orElseThrow(() ->
+            new CliException(
+                ExitCode.NOT_FOUND,
+                "there is no pipeline '%s': 'bin/milena connect status' shows which there are"
+                    .formatted(name)));
+  }
+
+  /** Has a worker do something, and waits for that. */
+  List<Verdict> ask(WorkerRequest request) throws ExecutionException, InterruptedException {
+    String worker = overview().workerToAsk().orElseThrow();
+    TopicPartition partition = option.group().requests();
+    try (KafkaConsumer<byte[], byte[]> consumer = consumer();
+        KafkaProducer<byte[], byte[]> producer = connection.producer(Map.of())) {
+      consumer.assign(List.of(partition));
+      consumer.seek(
+          partition,
+          producer
+              .send(
+                  new ProducerRecord<>(
+                      partition.topic(),
+                      partition.partition(),
+                      worker.getBytes(UTF_8),
+                      Messages.bytes(request)))
+              .get()
+              .offset());
+      WorkerAnswer answer = await(consumer, request, worker);
+      return switch (answer.status()) {
+        case 200 -> answer.pipelines();
+        case 404 -> throw new CliException(ExitCode.NOT_FOUND, answer.refusal());
+        case 409 -> throw new CliException(ExitCode.CONFLICT, answer.refusal());
+        default -> throw new CliException(ExitCode.FAILURE, answer.refusal());
+      };
+    }
+  }
+
+  private WorkerAnswer await(
+      KafkaConsumer<byte[], byte[]> consumer, WorkerRequest request, String worker) {
+    long deadlineNanos = System.nanoTime() + WorkerRequest.PATIENCE.toNanos();
+    while (System.nanoTime() - deadlineNanos < 0) {
+      ConsumerRecords<byte[], byte[]> records = consumer.poll(WorkerReport.LIFETIME);
+      for (ConsumerRecord<byte[], byte[]> record : records) {
+        Optional<WorkerAnswer> answer = request.answerIn(record.key(), record.value());
+        if (answer.isPresent()) {
+          return answer.get();
+        }
+      }
+      if (records.isEmpty() && !overview().has(worker)) {
+        break;
+      }
+    }
+    throw new CliException(
+        ExitCode.UNREACHABLE,
+        "worker %s has not answered: 'bin/milena connect status' shows whether it was done"
+            .formatted(worker));
+  }
+}

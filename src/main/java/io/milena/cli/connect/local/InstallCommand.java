@@ -1,0 +1,131 @@
+package io.milena.cli.connect.local;
+
+import io.milena.cli.CliException;
+import io.milena.cli.ExitCode;
+import io.milena.cli.Output;
+import io.milena.cli.Several;
+import io.milena.pipeline.KnownConnector;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.regex.MatchResult;
+import java.util.stream.Stream;
+import org.apache.kafka.common.utils.Utils;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Installs plugins. */
+@Command(
+    name = "install",
+    mixinStandardHelpOptions = true,
+    sortOptions = false,
+    description = "Fetch connectors, transforms or converters, by your Maven and its settings.",
+    footerHeading = "%nExamples:%n",
+    footer = {
+      "  bin/milena connect install debezium-postgres jdbc",
+      "  bin/milena connect install org.mongodb.kafka:mongo-kafka-connect:2.0.1"
+    })
+public final class InstallCommand implements Callable<Integer> {
+
+  @Parameters(
+      paramLabel = "NAME|GROUP:ARTIFACT:VERSION",
+      arity = "1..*",
+      description = "'connect list' shows the names.")
+  private List<String> names = new ArrayList<>();
+
+  @Option(
+      names = "--with",
+      paramLabel = "GROUP:ARTIFACT:VERSION",
+      description = "A library that it needs besides, such as a driver. Repeatable.")
+  private List<String> libraries = new ArrayList<>();
+
+  @Mixin private PluginDirectory plugins = new PluginDirectory();
+  @Mixin private Output output = new Output();
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    Several several = new Several(output, "plugin");
+    for (KnownConnector plugin : names.stream().map(InstallCommand::plugin).toList()) {
+      List<String> coordinates =
+          Stream.concat(Stream.of(plugin.coordinates().split(" ")), libraries.stream()).toList();
+      if (plugin.coordinates().isEmpty()
+          || String.join(" ", coordinates).equals(plugins.installed().get(plugin.name()))) {
+        several.done(plugin.name(), "there already");
+      } else {
+        install(plugin, coordinates);
+        several.done(plugin.name(), "installed");
+      }
+    }
+    output.remark(
+        "A worker finds plugins when it starts. 'bin/milena connect example NAME' prints a pipeline"
+            + " to begin with.");
+    return several.finish();
+  }
+
+  /** Another version of one that has a short name takes its place. */
+  private static KnownConnector plugin(String name) {
+    if (!name.contains(":")) {
+      return PluginDirectory.known(name);
+    }
+    MatchResult parts = Maven.parse(name);
+    Optional<KnownConnector> known =
+        KnownConnector.ALL.stream()
+            .filter(each -> each.coordinates().startsWith(name.substring(0, parts.start(3))))
+            .findFirst();
+    return new KnownConnector(
+        known.map(KnownConnector::name).orElse(parts.group(2)),
+        "",
+        name,
+        known.map(KnownConnector::licences).orElse("those of its makers"),
+        List.of());
+  }
+
+  private void install(KnownConnector plugin, List<String> coordinates)
+      throws IOException, InterruptedException {
+    output.remark("fetching " + String.join(" ", coordinates) + " ...");
+    // Elsewhere first: a worker would take whatever an install that was cut short leaves.
+    Path work = Files.createTempDirectory("milena-install-");
+    try {
+      Path fetched = work.resolve("jars");
+      Maven.fetch(coordinates, fetched);
+      List<String> connectors = writeManifests(fetched);
+      Path target = plugins.path().resolve(plugin.name());
+      Utils.delete(target.toFile());
+      Files.createDirectories(target);
+      long bytes = 0;
+      try (Stream<Path> jars = Files.list(fetched)) {
+        for (Path jar : jars.toList()) {
+          bytes += Files.size(Files.move(jar, target.resolve(jar.getFileName())));
+        }
+      }
+      Files.writeString(
+          target.resolve(PluginDirectory.COORDINATES), String.join(" ", coordinates) + "\n");
+      output.remark("  %d MB in %s".formatted(Math.ceilDiv(bytes, 1_000_000), target));
+      output.remark("  licences: " + plugin.licences());
+      output.remark(
+          "  connectors: " + (connectors.isEmpty() ? "none" : String.join(", ", connectors)));
+    } finally {
+      Utils.delete(work.toFile());
+    }
+  }
+
+  private static List<String> writeManifests(Path jars) throws IOException, InterruptedException {
+    Process scan =
+        new ProcessBuilder(
+                WorkerJava.command(List.of("-XX:TieredStopAtLevel=1"), "PluginManifests", jars))
+            .redirectError(ProcessBuilder.Redirect.INHERIT)
+            .start();
+    List<String> connectors = scan.inputReader().readAllLines();
+    if (scan.waitFor() != 0) {
+      throw new CliException(
+          ExitCode.FAILURE, "the jars cannot be searched for connectors: the reason is above");
+    }
+    return connectors;
+  }
+}

@@ -1,0 +1,61 @@
+package io.milena.cli.connect.local;
+
+import io.milena.node.disks.WholeFile;
+import io.milena.pipeline.WorkerDirectory;
+import java.io.IOException;
+import java.io.StringWriter;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.Map;
+import java.util.OptionalLong;
+import org.apache.kafka.common.utils.Utils;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The option that names a worker of this machine by its directory. */
+final class LocalWorker {
+
+  static final Duration POLL_PAUSE = Duration.ofMillis(50);
+
+  @Option(
+      names = "--data",
+      paramLabel = "DIR",
+      defaultValue = "${env:MILENA_CONNECT_DATA}",
+      description =
+          "The worker's own directory, for its logs and its login. Default: MILENA_CONNECT_DATA,"
+              + " else 'connect-data' here.")
+  private @Nullable Path data;
+
+  WorkerDirectory directory() {
+    return new WorkerDirectory(
+        data == null
+            ? WorkerJava.home().resolve("connect-data")
+            : data.toAbsolutePath().normalize());
+  }
+
+  /** The process id of the worker that runs there. */
+  OptionalLong running() throws IOException {
+    try (FileChannel file = FileChannel.open(directory().pid())) {
+      String pid = Files.readString(directory().pid()).strip();
+      return !pid.isEmpty() && file.tryLock(0, Long.MAX_VALUE, true) == null
+          ? OptionalLong.of(Long.parseLong(pid))
+          : OptionalLong.empty();
+    } catch (NoSuchFileException _) {
+      return OptionalLong.empty();
+    }
+  }
+
+  /** Writes settings there, for the owner alone. */
+  void write(Path file, Map<String, String> settings, String comment) throws IOException {
+    Files.createDirectories(
+        directory().path(),
+        PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+    StringWriter text = new StringWriter();
+    Utils.mkProperties(settings).store(text, comment);
+    WholeFile.writeForOwner(file, text.toString());
+  }
+}

@@ -1,0 +1,67 @@
+package io.milena.cli.connect.local;
+
+import io.milena.cli.CliException;
+import io.milena.cli.ExitCode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Prints the log of a pipeline. */
+@Command(
+    name = "logs",
+    mixinStandardHelpOptions = true,
+    sortOptions = false,
+    description = "Print what a pipeline has logged on this machine's worker.",
+    footerHeading = "%nExamples:%n",
+    footer = {
+      "  bin/milena connect logs shop --follow",
+      "  bin/milena connect logs                # of the worker itself"
+    })
+public final class LogsCommand implements Callable<Integer> {
+
+  @Parameters(
+      paramLabel = "PIPELINE",
+      arity = "0..1",
+      description = "Default: the worker's own log.")
+  private String name = "";
+
+  @Option(
+      names = {"-n", "--lines"},
+      paramLabel = "N",
+      defaultValue = "50",
+      description = "How many of the last lines. Default: ${DEFAULT-VALUE}.")
+  private int lines = 50;
+
+  @Option(
+      names = {"-f", "--follow"},
+      description = "Go on with new lines.")
+  private boolean isFollowing;
+
+  @Mixin private LocalWorker worker = new LocalWorker();
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    Path log = worker.directory().log(name);
+    if (!Files.exists(log)) {
+      throw new CliException(
+          ExitCode.NOT_FOUND,
+          "there is no log %s: 'bin/milena connect status PIPELINE' shows on which worker it runs, --data names another"
+              .formatted(log));
+    }
+    List<String> command =
+        new ArrayList<>(List.of("tail", "-n", Integer.toString(lines), log.toString()));
+    if (isFollowing) {
+      command.add(1, "-F");
+    }
+    Process tail = new ProcessBuilder(command).inheritIO().start();
+    Runtime.getRuntime().addShutdownHook(new Thread(tail::destroy));
+    return tail.waitFor() == 0 ? ExitCode.OK : ExitCode.FAILURE;
+  }
+}

@@ -1,0 +1,158 @@
+package io.milena.cli.connect.local;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.milena.cli.CliException;
+import io.milena.cli.ExitCode;
+import io.milena.pipeline.Causes;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.List;
+import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Fetches jars by the user's own Maven, so its mirrors, proxies and logins hold. */
+final class Maven {
+
+  private static final Pattern COORDINATES =
+      Pattern.compile("(\\w[\\w.-]*):(\\w[\\w.-]*):(\\w[\\w.+-]*)(:(zip|tar\\.gz)(:[\\w-]+)?)?");
+  private static final String PLUGIN = "org.apache.maven.plugins:maven-dependency-plugin:3.9.0:";
+
+  /** What the worker has, and must not find twice. */
+  private static final List<String> OF_THE_WORKER =
+      List.of(
+          "org.slf4j:*",
+          "ch.qos.logback:*",
+          "org.apache.kafka:kafka-clients",
+          "org.apache.kafka:connect-api",
+          "org.apache.kafka:connect-runtime",
+          "org.apache.kafka:connect-json",
+          "org.apache.kafka:connect-transforms");
+
+  /** The other jars of an archive. */
+  private static final Pattern OWN_JAR =
+      Pattern.compile(
+          "(?!slf4j-|logback-|kafka-clients-|connect-(api|runtime|json|transforms)-).*\\.jar");
+
+  private Maven() {}
+
+  /**
+   * The parts of GROUP:ARTIFACT:VERSION, as groups 1 to 3; group 4 is what an archive has behind
+   * them.
+   */
+  static MatchResult parse(String coordinates) {
+    Matcher parts = COORDINATES.matcher(coordinates);
+    if (!parts.matches()) {
+      throw CliException.usage("'%s' is not GROUP:ARTIFACT:VERSION".formatted(coordinates));
+    }
+    return parts;
+  }
+
+  /**
+   * Puts artefacts and what they need into a directory; its parent is used for Maven's own files.
+   */
+  static void fetch(List<String> coordinates, Path into) throws IOException, InterruptedException {
+    Files.createDirectories(into);
+    List<String> jars = coordinates.stream().filter(each -> parse(each).group(4) == null).toList();
+    Path project = Files.writeString(into.resolveSibling("pom.xml"), project(jars));
+    for (String archive : coordinates.stream().filter(each -> !jars.contains(each)).toList()) {
+      Path unpacked = into.resolveSibling("unpacked");
+      run(
+          project,
+          List.of(archive),
+          PLUGIN + "unpack",
+          "-Dartifact=" + archive,
+          "-DoutputDirectory=" + unpacked);
+      try (Stream<Path> files = Files.walk(unpacked)) {
+        for (Path jar :
+            files
+                .filter(file -> OWN_JAR.matcher(file.getFileName().toString()).matches())
+                .toList()) {
+          Files.move(jar, into.resolve(jar.getFileName()), StandardCopyOption.REPLACE_EXISTING);
+        }
+      }
+    }
+    if (!jars.isEmpty()) {
+      run(
+          project,
+          jars,
+          PLUGIN + "copy-dependencies",
+          "-DincludeScope=runtime",
+          "-Dmdep.prependGroupId",
+          "-DoutputDirectory=" + into);
+    }
+  }
+
+  private static void run(Path project, List<String> coordinates, String... goal)
+      throws IOException, InterruptedException {
+    ProcessBuilder maven =
+        new ProcessBuilder("mvn", "-B", "-q", "--strict-checksums", "-f", project.toString())
+            .redirectErrorStream(true);
+    maven.command().addAll(List.of(goal));
+    maven
+        .environment()
+        .merge("MAVEN_OPTS", "-XX:TieredStopAtLevel=1", (theirs, ours) -> ours + " " + theirs);
+    Process process;
+    try {
+      process = maven.start();
+    } catch (IOException missing) {
+      throw new CliException(
+          ExitCode.FAILURE,
+          "no Maven found, which fetches connectors: install it, for example the package maven",
+          missing);
+    }
+    String said = new String(process.getInputStream().readAllBytes(), UTF_8);
+    if (process.waitFor() != 0) {
+      String reason =
+          said.lines()
+              .filter(line -> line.contains("ERROR"))
+              .takeWhile(line -> !line.contains("To see the full"))
+              .map(line -> line.replaceFirst(".*?ERROR] *", ""))
+              .collect(Collectors.joining(" "))
+              .replaceFirst(".*local:plugin:jar:1:?", "")
+              .replace("-> [Help 1]", "")
+              .strip();
+      throw new CliException(
+          ExitCode.FAILURE,
+          "Maven cannot fetch %s: %s"
+              .formatted(
+                  String.join(" ", coordinates),
+                  Causes.shortened(reason.isEmpty() ? said : reason, 600)));
+    }
+  }
+
+  private static String project(List<String> coordinates) {
+    String exclusions =
+        OF_THE_WORKER.stream()
+            .map(each -> each.split(":"))
+            .map(parts ->
+                "<exclusion><groupId>%s</groupId><artifactId>%s</artifactId></exclusion>"
+                    .formatted(parts[0], parts[1]))
+            .collect(Collectors.joining());
+    String dependencies =
+        coordinates.stream()
+            .map(Maven::parse)
+            .map(parts ->
+                """
+                <dependency>
+                  <groupId>%s</groupId><artifactId>%s</artifactId><version>%s</version>
+                  <exclusions>%s</exclusions>
+                </dependency>
+                """
+                    .formatted(parts.group(1), parts.group(2), parts.group(3), exclusions))
+            .collect(Collectors.joining());
+    return """
+    <project>
+      <modelVersion>4.0.0</modelVersion>
+      <groupId>local</groupId><artifactId>plugin</artifactId><version>1</version>
+      <dependencies>%s</dependencies>
+    </project>
+    """
+        .formatted(dependencies);
+  }
+}

@@ -1,0 +1,64 @@
+package io.milena.cli.connect.local;
+
+import io.milena.cli.CliException;
+import io.milena.cli.ExitCode;
+import io.milena.common.Spelling;
+import io.milena.pipeline.KnownConnector;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The option that says where plugins lie: a directory of jars for each. */
+final class PluginDirectory {
+
+  /** Beside a plugin's jars: what was asked of Maven. */
+  static final String COORDINATES = "coordinates.txt";
+
+  @Option(
+      names = "--plugins",
+      paramLabel = "DIR",
+      defaultValue = "${env:MILENA_PLUGINS}",
+      description = "Where connectors are installed. Default: MILENA_PLUGINS, else 'plugins' here.")
+  private @Nullable Path path;
+
+  Path path() {
+    return path == null ? WorkerJava.home().resolve("plugins") : path.toAbsolutePath().normalize();
+  }
+
+  /** The coordinates of each by its name; empty for one that was put there by hand. */
+  Map<String, String> installed() throws IOException {
+    Map<String, String> installed = new TreeMap<>();
+    if (Files.isDirectory(path())) {
+      try (Stream<Path> plugins = Files.list(path())) {
+        for (Path plugin : plugins.toList()) {
+          Path file = plugin.resolve(COORDINATES);
+          installed.put(
+              plugin.getFileName().toString(),
+              Files.exists(file) ? Files.readString(file).strip() : "");
+        }
+      }
+    }
+    return installed;
+  }
+
+  static KnownConnector known(String name) {
+    List<String> names = KnownConnector.ALL.stream().map(KnownConnector::name).toList();
+    return KnownConnector.named(name)
+        .orElseThrow(() ->
+            new CliException(
+                ExitCode.NOT_FOUND,
+                "no connector has the short name '%s': %s"
+                    .formatted(
+                        name,
+                        Spelling.nearest(name, names, 2)
+                            .or(() -> Spelling.nearest("debezium-" + name, names, 2))
+                            .map(meant -> "did you mean " + meant + "?")
+                            .orElse("'bin/milena connect list' shows them"))));
+  }
+}

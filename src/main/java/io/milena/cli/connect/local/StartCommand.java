@@ -1,0 +1,215 @@
+package io.milena.cli.connect.local;
+
+import io.milena.cli.CliException;
+import io.milena.cli.Connection;
+import io.milena.cli.ExitCode;
+import io.milena.cli.Output;
+import io.milena.pipeline.PipelineFile;
+import io.milena.pipeline.WorkerDirectory;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** Puts a worker's settings together, and starts it. */
+@Command(
+    name = "start",
+    mixinStandardHelpOptions = true,
+    sortOptions = false,
+    description = {
+      "Start a worker: the process that runs pipelines.",
+      "Several of one group share the work. MILENA_CONNECT_OPTS has flags for its JVM, such as"
+          + " -Xmx2g."
+    },
+    footerHeading = "%nExamples:%n",
+    footer = {
+      "  bin/milena connect start --dir pipelines --daemon",
+      "  bin/milena connect start --data second --listen 127.0.0.1:8084 --daemon"
+    })
+public final class StartCommand implements Callable<Integer> {
+
+  private static final Duration READY_WAIT = Duration.ofMinutes(5);
+
+  @Option(
+      names = "--dir",
+      paramLabel = "DIR",
+      description =
+          "Pipelines to follow: changed files are applied, removed ones stop their connectors.")
+  private @Nullable Path pipelines;
+
+  @Option(names = "--daemon", description = "In the background; returns once it is ready.")
+  private boolean isDaemon;
+
+  @Option(
+      names = "--standalone",
+      description =
+          "Alone, with the offsets of sources in a file. It forgets at its end what is not in"
+              + " --dir.")
+  private boolean isStandalone;
+
+  @Option(
+      names = "--listen",
+      paramLabel = "HOST:PORT",
+      description =
+          "Connect's REST API, by which workers also reach each other. Default: 127.0.0.1:8083.")
+  private @Nullable String listen;
+
+  @Option(
+      names = "--config",
+      paramLabel = "FILE",
+      description = "Settings of the worker, as in Kafka's connect-distributed.properties.")
+  private @Nullable Path file;
+
+  @Option(
+      names = "-o",
+      paramLabel = "KEY=VALUE",
+      description = "One setting of the worker. Repeatable.")
+  private Map<String, String> overrides = new LinkedHashMap<>();
+
+  @Mixin private LocalWorker worker = new LocalWorker();
+  @Mixin private PluginDirectory plugins = new PluginDirectory();
+  @Mixin private GroupOption group = new GroupOption();
+  @Mixin private Connection connection = new Connection();
+  @Mixin private Output output = new Output();
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    WorkerDirectory directory = worker.directory();
+    worker
+        .running()
+        .ifPresent(pid -> {
+          throw new CliException(
+              ExitCode.CONFLICT,
+              "a worker runs on %s already (pid %d): 'bin/milena connect stop' stops it; one more takes its own --data and --listen"
+                  .formatted(directory.path(), pid));
+        });
+    Map<String, String> settings = settings(directory);
+    requireCluster(settings);
+    worker.write(directory.settings(), settings, "Written anew by each 'bin/milena connect start'");
+    Files.deleteIfExists(directory.ready());
+    List<String> command = WorkerJava.command(flags(directory), "WorkerMain", directory.path());
+    if (isDaemon) {
+      return spawn(command, directory);
+    }
+    String handOver = System.getenv("MILENA_BECOME");
+    if (handOver == null) {
+      throw CliException.usage(
+          "only 'bin/milena connect start' runs a worker in the foreground: add --daemon");
+    }
+    Files.writeString(Path.of(handOver), String.join("\0", command) + "\0");
+    return ExitCode.OK;
+  }
+
+  private Map<String, String> settings(WorkerDirectory directory) throws IOException {
+    Map<String, String> settings = new HashMap<>();
+    settings.put("bootstrap.servers", connection.bootstrap());
+    settings.put("group.id", group.group().name());
+    if (Files.isDirectory(plugins.path())) {
+      settings.put("plugin.path", plugins.path().toString());
+    }
+    if (Files.exists(directory.login())) {
+      settings.putAll(WorkerDirectory.read(directory.login()));
+    }
+    if (file != null) {
+      settings.putAll(WorkerDirectory.read(file));
+    }
+    if (listen != null) {
+      if (!listen.matches("[^/]+:\\d{1,5}")) {
+        throw CliException.usage("--listen %s: expected HOST:PORT".formatted(listen));
+      }
+      settings.put("listeners", "http://" + listen);
+    }
+    if (pipelines != null) {
+      if (!Files.isDirectory(pipelines)) {
+        throw CliException.usage("--dir %s: no such directory".formatted(pipelines));
+      }
+      settings.put(WorkerDirectory.PIPELINES, PipelineFile.nameOf(pipelines));
+    }
+    if (isStandalone) {
+      settings.put(WorkerDirectory.STANDALONE, "true");
+    }
+    settings.putAll(overrides);
+    return settings;
+  }
+
+  /** Connect itself would try for a minute. The caller's own login is never the worker's. */
+  private void requireCluster(Map<String, String> settings) {
+    if (!connection.bootstrap().equals(settings.get("bootstrap.servers"))) {
+      return;
+    }
+    boolean hasLogin = settings.containsKey("security.protocol");
+    if (!hasLogin
+        && !connection.given().getOrDefault("security.protocol", "PLAINTEXT").equals("PLAINTEXT")) {
+      throw CliException.usage(
+          "the cluster is secured, and this worker has no login: 'bin/milena connect grant%s' makes one, or name one with --config"
+              .formatted(pipelines == null ? "" : " " + pipelines));
+    }
+    connection.requireReachable(!hasLogin);
+  }
+
+  private static List<String> flags(WorkerDirectory directory) {
+    List<String> flags = new ArrayList<>();
+    if (!"off".equals(System.getenv("MILENA_AOT")) && Files.isRegularFile(WorkerJava.own())) {
+      flags.addAll(
+          List.of(
+              "-XX:+AutoCreateSharedArchive",
+              "-XX:SharedArchiveFile=" + directory.path().resolve("classes.jsa")));
+    }
+    Stream.of(System.getenv().getOrDefault("MILENA_CONNECT_OPTS", "").split("\\s+"))
+        .filter(flag -> !flag.isEmpty())
+        .forEach(flags::add);
+    return flags;
+  }
+
+  private int spawn(List<String> command, WorkerDirectory directory)
+      throws IOException, InterruptedException {
+    Path said = directory.path().resolve("worker.out");
+    // Out of reach of the terminal's signals.
+    List<String> detached =
+        new ArrayList<>(
+            List.of(
+                "sh",
+                "-c",
+                "exec \"$(command -v setsid || echo nohup)\" \"$@\" < /dev/null",
+                "sh"));
+    detached.addAll(command);
+    Process process =
+        new ProcessBuilder(detached)
+            .redirectErrorStream(true)
+            .redirectOutput(said.toFile())
+            .start();
+    long deadlineNanos = System.nanoTime() + READY_WAIT.toNanos();
+    while (directory.ready().toFile().length() == 0) {
+      if (process.waitFor(LocalWorker.POLL_PAUSE)) {
+        String last = Files.readString(said).strip().replace("milena: ", "");
+        throw new CliException(
+            process.exitValue() == ExitCode.USAGE ? ExitCode.USAGE : ExitCode.FAILURE,
+            last.isEmpty() ? "the worker has ended: see " + directory.log("") : last);
+      }
+      if (System.nanoTime() - deadlineNanos > 0) {
+        throw new CliException(
+            ExitCode.UNREACHABLE,
+            "the worker is not ready yet, and still trying (pid %d): see %s"
+                .formatted(process.pid(), directory.log("")));
+      }
+    }
+    if (output.isJson()) {
+      output.json(
+          Output.object().put("pid", process.pid()).put("data", directory.path().toString()));
+    } else {
+      output.line(Files.readString(directory.ready()).strip());
+    }
+    return ExitCode.OK;
+  }
+}

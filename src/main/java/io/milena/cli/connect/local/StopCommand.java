@@ -1,0 +1,64 @@
+package io.milena.cli.connect.local;
+
+import io.milena.cli.CliException;
+import io.milena.cli.ExitCode;
+import io.milena.cli.Output;
+import io.milena.cli.Several;
+import java.io.IOException;
+import java.util.OptionalLong;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** Stops a worker. */
+@Command(
+    name = "stop",
+    mixinStandardHelpOptions = true,
+    sortOptions = false,
+    description =
+        "Stop a worker of this machine. Its pipelines go on at its next start, or on another.",
+    footerHeading = "%nExamples:%n",
+    footer = "  bin/milena connect stop")
+public final class StopCommand implements Callable<Integer> {
+
+  @Option(
+      names = "--wait",
+      paramLabel = "SECONDS",
+      defaultValue = "60",
+      description = "After so long it is killed, which loses nothing. Default: ${DEFAULT-VALUE}.")
+  private int waitSeconds = 60;
+
+  @Mixin private LocalWorker worker = new LocalWorker();
+  @Mixin private Output output = new Output();
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    long pid =
+        worker
+            .running()
+            .orElseThrow(() ->
+                new CliException(
+                    ExitCode.NOT_FOUND,
+                    "no worker runs on %s: nothing to stop".formatted(worker.directory().path())));
+    ProcessHandle process =
+        ProcessHandle.of(pid)
+            .filter(ProcessHandle::destroy)
+            .orElseThrow(() ->
+                new CliException(
+                    ExitCode.FAILURE,
+                    "cannot stop process %d: stop it as the user who started it".formatted(pid)));
+    long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(waitSeconds);
+    boolean isKilled = false;
+    while (worker.running().equals(OptionalLong.of(pid))) {
+      if (!isKilled && System.nanoTime() - deadlineNanos > 0) {
+        isKilled = process.destroyForcibly();
+      }
+      Thread.sleep(LocalWorker.POLL_PAUSE);
+    }
+    Several several = new Several(output, "worker");
+    several.done(worker.directory().path().toString(), isKilled ? "killed" : "stopped");
+    return several.finish();
+  }
+}

@@ -1,0 +1,60 @@
+package io.milena.connect.dryrun;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.util.Arrays;
+
+/** Tells from a record's bytes which converter reads them. */
+final class ConverterAdvice {
+
+  private static final ObjectMapper JSON =
+      new ObjectMapper().enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
+
+  private ConverterAdvice() {}
+
+  /**
+   * What the bytes are, and the settings for that.
+   *
+   * @param side key or value
+   */
+  static String of(String side, byte[] bytes) {
+    String advice;
+    JsonNode json = parse(bytes);
+    if (bytes.length > Integer.BYTES && bytes[0] == 0) {
+      advice =
+          "SIDEs look like those of a schema registry: install a converter for their format, and"
+              + " name it in SIDE.converter";
+    } else if (hasSchema(bytes)) {
+      advice =
+          "SIDEs are JSON with schemas: set SIDE.converter = JsonConverter and"
+              + " SIDE.converter.schemas.enable = true";
+    } else if (json.isContainerNode() || json.isTextual()) {
+      advice =
+          "SIDEs are JSON without schemas: set SIDE.converter = JsonConverter and"
+              + " SIDE.converter.schemas.enable = false";
+    } else if (Arrays.equals(new String(bytes, UTF_8).getBytes(UTF_8), bytes)) {
+      advice = "SIDEs are plain text: set SIDE.converter = StringConverter";
+    } else {
+      advice = "SIDEs are no text: set SIDE.converter = ByteArrayConverter";
+    }
+    return "the " + advice.replace("SIDE", side);
+  }
+
+  /** Whether they are as JsonConverter writes them with schemas. */
+  static boolean hasSchema(byte[] bytes) {
+    JsonNode json = parse(bytes);
+    return json.size() == 2 && json.has("schema") && json.has("payload");
+  }
+
+  private static JsonNode parse(byte[] bytes) {
+    try {
+      return JSON.readTree(bytes);
+    } catch (IOException _) {
+      return JSON.missingNode();
+    }
+  }
+}

@@ -1,0 +1,315 @@
+package io.milena.connect.dryrun;
+
+import static io.milena.pipeline.Finding.Step.RECORDS;
+
+import io.milena.connect.transforms.PlainJson;
+import io.milena.pipeline.Causes;
+import io.milena.pipeline.Finding;
+import io.milena.pipeline.Finding.Severity;
+import io.milena.pipeline.Pipeline;
+import io.milena.pipeline.message.Verdict.Stage;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.utils.Utils;
+import org.apache.kafka.connect.connector.ConnectRecord;
+import org.apache.kafka.connect.data.Schema;
+import org.apache.kafka.connect.data.SchemaAndValue;
+import org.apache.kafka.connect.errors.ConnectException;
+import org.apache.kafka.connect.runtime.isolation.LoaderSwap;
+import org.apache.kafka.connect.sink.SinkRecord;
+import org.apache.kafka.connect.source.SourceRecord;
+import org.apache.kafka.connect.storage.Converter;
+import org.apache.kafka.connect.storage.SimpleHeaderConverter;
+import org.apache.kafka.connect.transforms.Transformation;
+import org.apache.kafka.connect.transforms.predicates.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** Step 5: real records through converters and transforms, noted before and after each. */
+final class RecordsStep {
+
+  private static final int COUNT = 3;
+  private static final int SHOWN_CHARACTERS_MAX = 2_000;
+  private static final Duration READ_WAIT = Duration.ofSeconds(10);
+
+  private final Trial trial;
+  private final List<ConsumerRecord<byte[], byte[]>> wouldBeWritten;
+  private final PlainJson json = new PlainJson();
+
+  /** A source adds to {@code wouldBeWritten}; a sink reads there if its topics have nothing. */
+  RecordsStep(Trial trial, List<ConsumerRecord<byte[], byte[]>> wouldBeWritten) {
+    this.trial = trial;
+    this.wouldBeWritten = wouldBeWritten;
+  }
+
+  void run() throws Exception {
+    if (trial.isFaulty(
+        setting -> setting.matches("\\w+\\.converter|topics.*|transforms|predicates.*"))) {
+      skip("a setting that it takes is wrong");
+    } else if (trial.isSink()) {
+      trySink();
+    } else if (trial.isFaulty(trial.connector().config().names()::contains)
+        || trial.hasFault(Finding.Step.LOGIN)) {
+      skip("the source cannot be started like this");
+    } else if (!SourceSamples.isHarmless(trial)) {
+      skip(
+          "reading may change the other system: if it does not, set "
+              + SourceSamples.ALLOWED
+              + " = true");
+    } else {
+      trySource();
+    }
+  }
+
+  private void skip(String reason) {
+    trial.add(RECORDS, Severity.SKIPPED, "", reason);
+  }
+
+  private void trySource() throws Exception {
+    List<SourceRecord> records = trial.inConnector(() -> new SourceSamples(trial).read(COUNT));
+    if (records.isEmpty()) {
+      trial.add(
+          RECORDS,
+          Severity.WARNING,
+          "table.include.list",
+          "the source gave no record: is what it is to read named rightly, and has it any data?");
+    }
+    for (SourceRecord read : records) {
+      SourceRecord record = transform(read);
+      if (record != null) {
+        wouldBeWritten.add(
+            new ConsumerRecord<>(
+                record.topic(),
+                0,
+                wouldBeWritten.size(),
+                write("key", record.topic(), record.keySchema(), record.key()),
+                write("value", record.topic(), record.valueSchema(), record.value())));
+      }
+    }
+  }
+
+  private byte[] write(String side, String topic, Schema schema, Object data) throws Exception {
+    try (Converter converter = converter(side)) {
+      // One of Kafka's own, or it might register the schema somewhere.
+      if (converter.getClass().getName().startsWith("org.apache.kafka.")) {
+        return converter.fromConnectData(topic, schema, data);
+      }
+      trial.add(
+          RECORDS,
+          Severity.NOTE,
+          side + ".converter",
+          side + ".converter is not tried, as it may register schemas");
+      return new byte[0];
+    }
+  }
+
+  private void trySink() throws Exception {
+    List<ConsumerRecord<byte[], byte[]>> records = firstOfTopics();
+    if (records.isEmpty()) {
+      records =
+          wouldBeWritten.stream()
+              .filter(record ->
+                  isRead(record.topic())
+                      && isConverted(record.key())
+                      && isConverted(record.value()))
+              .limit(COUNT)
+              .toList();
+    }
+    if (records.isEmpty()) {
+      skip("its topics have no records yet");
+    }
+    for (ConsumerRecord<byte[], byte[]> bytes : records) {
+      SchemaAndValue key = read("key", bytes, bytes.key());
+      SchemaAndValue value = read("value", bytes, bytes.value());
+      if (key != null && value != null) {
+        long timestampMs = bytes.timestamp() < 0 ? System.currentTimeMillis() : bytes.timestamp();
+        SinkRecord record =
+            new SinkRecord(
+                bytes.topic(),
+                bytes.partition(),
+                key.schema(),
+                key.value(),
+                value.schema(),
+                value.value(),
+                bytes.offset(),
+                timestampMs,
+                bytes.timestampType());
+        SimpleHeaderConverter headers = new SimpleHeaderConverter();
+        bytes
+            .headers()
+            .forEach(header ->
+                record
+                    .headers()
+                    .add(
+                        header.key(),
+                        headers.toConnectHeader(bytes.topic(), header.key(), header.value())));
+        checkForTables(transform(record));
+      }
+    }
+  }
+
+  private static boolean isConverted(byte @Nullable [] bytes) {
+    return bytes == null || bytes.length > 0;
+  }
+
+  private void checkForTables(@Nullable SinkRecord record) {
+    if (record == null || !trial.setting("connection.url").startsWith("jdbc:")) {
+      return;
+    }
+    if (record.value() != null && record.valueSchema() == null) {
+      trial.fault(
+          RECORDS,
+          "value.converter",
+          "the values have no schemas, which a JDBC sink makes its columns of: leave schemas.enable"
+              + " on, in the source and here");
+    }
+    if (trial.setting("primary.key.mode").equals("record_key") && record.keySchema() == null) {
+      trial.fault(
+          RECORDS,
+          "primary.key.mode",
+          "record_key takes keys with schemas, and these records have none: let the source write"
+              + " them, or choose another mode");
+    }
+  }
+
+  private boolean isRead(String topic) {
+    return Pipeline.items(trial.settings, "topics").contains(topic)
+        || topic.matches(trial.setting("topics.regex"));
+  }
+
+  private List<ConsumerRecord<byte[], byte[]>> firstOfTopics() {
+    List<ConsumerRecord<byte[], byte[]>> records = new ArrayList<>();
+    try (KafkaConsumer<byte[], byte[]> consumer = trial.worker.consumer()) {
+      List<TopicPartition> partitions =
+          consumer.listTopics().values().stream()
+              .flatMap(List::stream)
+              .filter(each -> isRead(each.topic()))
+              .map(each -> new TopicPartition(each.topic(), each.partition()))
+              .toList();
+      consumer.assign(partitions);
+      consumer.seekToBeginning(partitions);
+      Map<TopicPartition, Long> ends = consumer.endOffsets(partitions);
+      long deadlineNanos = System.nanoTime() + READ_WAIT.toNanos();
+      while (records.size() < COUNT
+          && System.nanoTime() - deadlineNanos < 0
+          && ends.entrySet().stream()
+              .anyMatch(end -> consumer.position(end.getKey()) < end.getValue())) {
+        consumer.poll(Duration.ofMillis(200)).forEach(records::add);
+      }
+    }
+    return records.stream().limit(COUNT).toList();
+  }
+
+  private @Nullable SchemaAndValue read(
+      String side, ConsumerRecord<byte[], byte[]> record, byte @Nullable [] bytes)
+      throws Exception {
+    String setting = side + ".converter";
+    try (Converter converter = converter(side)) {
+      SchemaAndValue data = converter.toConnectData(record.topic(), record.headers(), bytes);
+      if (bytes != null
+          && data.value() instanceof Map<?, ?> fields
+          && fields.containsKey("payload")
+          && ConverterAdvice.hasSchema(bytes)) {
+        trial.add(RECORDS, Severity.WARNING, setting, ConverterAdvice.of(side, bytes));
+      }
+      return data;
+    } catch (KafkaException failure) {
+      trial.fault(
+          RECORDS,
+          setting,
+          "%s cannot read offset %d of %s-%d (%s); %s"
+              .formatted(
+                  setting,
+                  record.offset(),
+                  record.topic(),
+                  record.partition(),
+                  Causes.shortened(Causes.sentence(failure), 80),
+                  ConverterAdvice.of(side, bytes == null ? new byte[0] : bytes)));
+      return null;
+    }
+  }
+
+  /** The pipeline's, else the worker's. */
+  private Converter converter(String side) throws ClassNotFoundException {
+    String setting = side + ".converter";
+    Map<String, String> settings =
+        trial.settings.containsKey(setting)
+            ? trial.settings
+            : trial.worker.settings().originalsStrings();
+    Converter converter = (Converter) trial.plugin(settings.getOrDefault(setting, ""));
+    converter.configure(Utils.entriesWithPrefix(settings, setting + "."), side.equals("key"));
+    return converter;
+  }
+
+  /** Null where a transform drops the record, or fails. */
+  private <R extends ConnectRecord<R>> @Nullable R transform(R read) throws ClassNotFoundException {
+    List<Stage> stages = new ArrayList<>(List.of(stage("read", read)));
+    trial.samples.add(stages);
+    R record = read;
+    for (String alias : Pipeline.items(trial.settings, "transforms")) {
+      String prefix = "transforms." + alias + ".";
+      if (trial.isFaulty(setting -> setting.startsWith(prefix))) {
+        skip("the records get no further than to transform " + alias);
+        return null;
+      }
+      try {
+        record = isChosen(prefix, record) ? apply(prefix, record) : record;
+      } catch (RuntimeException failure) {
+        trial.fault(
+            RECORDS,
+            prefix + "type",
+            "transform %s fails at record %d: %s"
+                .formatted(alias, trial.samples.size(), Causes.sentence(failure)));
+        return null;
+      }
+      if (record == null) {
+        stages.add(new Stage(alias, "", "", ""));
+        return null;
+      }
+      stages.add(stage(alias, record));
+    }
+    return record;
+  }
+
+  @SuppressWarnings("unchecked") // Transforms take both kinds of records.
+  private <R extends ConnectRecord<R>> @Nullable R apply(String prefix, R record)
+      throws ClassNotFoundException {
+    try (Transformation<R> transform =
+            (Transformation<R>) trial.plugin(trial.setting(prefix + "type"));
+        LoaderSwap _ =
+            trial.worker.plugins().withClassLoader(transform.getClass().getClassLoader())) {
+      transform.configure(Utils.entriesWithPrefix(trial.settings, prefix));
+      return transform.apply(record);
+    }
+  }
+
+  @SuppressWarnings("unchecked") // So do predicates.
+  private <R extends ConnectRecord<R>> boolean isChosen(String transform, R record)
+      throws ClassNotFoundException {
+    String alias = trial.setting(transform + "predicate");
+    if (alias.isEmpty()) {
+      return true;
+    }
+    if (!Pipeline.items(trial.settings, "predicates").contains(alias)) {
+      throw new ConnectException("add '%s' to predicates".formatted(alias));
+    }
+    String prefix = "predicates." + alias + ".";
+    try (Predicate<R> predicate = (Predicate<R>) trial.plugin(trial.setting(prefix + "type"))) {
+      predicate.configure(Utils.entriesWithPrefix(trial.settings, prefix));
+      return predicate.test(record) != Boolean.parseBoolean(trial.setting(transform + "negate"));
+    }
+  }
+
+  private Stage stage(String name, ConnectRecord<?> record) {
+    return new Stage(
+        name,
+        String.valueOf(record.topic()),
+        Causes.shortened(json.of(record.keySchema(), record.key()), SHOWN_CHARACTERS_MAX),
+        Causes.shortened(json.of(record.valueSchema(), record.value()), SHOWN_CHARACTERS_MAX));
+  }
+}

@@ -1,0 +1,257 @@
+package io.milena.connect.dryrun;
+
+import static io.milena.pipeline.Finding.Severity.WARNING;
+import static io.milena.pipeline.Finding.Step.SETTINGS;
+
+import io.milena.common.Spelling;
+import io.milena.pipeline.Causes;
+import io.milena.pipeline.KnownConnector;
+import io.milena.pipeline.Pipeline;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.config.ConfigDef;
+import org.apache.kafka.common.config.ConfigTransformer;
+import org.apache.kafka.common.config.provider.ConfigProvider;
+import org.apache.kafka.common.utils.Utils;
+import org.apache.kafka.connect.runtime.SinkConnectorConfig;
+import org.apache.kafka.connect.runtime.SourceConnectorConfig;
+import org.apache.kafka.connect.runtime.isolation.PluginDesc;
+import org.apache.kafka.connect.runtime.isolation.Plugins;
+import org.apache.kafka.connect.storage.Converter;
+import org.apache.kafka.connect.transforms.Transformation;
+import org.apache.kafka.connect.transforms.predicates.Predicate;
+
+/** Step 1: what Connect would pass over in silence, or answer with a page of Java objects. */
+final class SettingsStep {
+
+  /** Names settings that are right although the connector does not declare them. */
+  private static final String UNCHECKED = "milena.unchecked";
+
+  private static final int MISSPELT_LETTERS_MAX = 2;
+  private static final List<String> CONVERTERS =
+      List.of("key.converter", "value.converter", "header.converter");
+
+  /** What is handed on to clients, drivers and libraries. */
+  private static final Pattern HANDED_ON =
+      Pattern.compile(
+          "((producer|consumer|admin)\\.override|(key|value|header)\\.converter|topic\\.creation|schema\\.history\\.internal"
+              + "|driver|hibernate|iceberg|(source|target)\\.(cluster|consumer|producer|admin))\\..*"
+              // Debezium's transform reads it without declaring it.
+              + "|.*\\.replace\\.null\\.with\\.default");
+
+  private final Trial trial;
+  private final Map<String, String> written;
+  private final Set<String> known = new TreeSet<>(Set.of(UNCHECKED, SourceSamples.ALLOWED));
+
+  /** Of transforms that are not there: nothing can be said of their settings. */
+  private final List<String> unknownPrefixes = new ArrayList<>();
+
+  SettingsStep(Trial trial) {
+    this.trial = trial;
+    written = trial.pipeline.settings();
+  }
+
+  void run() {
+    resolveVariables();
+    CONVERTERS.forEach(this::checkConverter);
+    learn("transforms", trial.worker.plugins().transformations());
+    learn("predicates", trial.worker.plugins().predicates());
+    if (!trial.hasConnector()) {
+      trial.fault(SETTINGS, Pipeline.CONNECTOR, noConnector());
+      return;
+    }
+    known.addAll(trial.connector().config().names());
+    known.addAll(
+        (trial.isSink() ? SinkConnectorConfig.configDef() : SourceConnectorConfig.configDef())
+            .names());
+    known.addAll(Pipeline.items(written, UNCHECKED));
+    written.keySet().stream()
+        .filter(setting ->
+            !known.contains(setting) && unknownPrefixes.stream().noneMatch(setting::startsWith))
+        .forEach(this::unknown);
+  }
+
+  private void resolveVariables() {
+    Map<String, ConfigProvider> providers = trial.worker.providers();
+    try {
+      trial.settings.replaceAll((setting, value) -> resolve(providers, setting, value));
+    } finally {
+      providers.forEach((name, provider) -> Utils.closeQuietly(provider, name));
+    }
+  }
+
+  private String resolve(Map<String, ConfigProvider> providers, String setting, String value) {
+    if (Pipeline.isSecret(setting) && !value.isEmpty() && !value.contains("${")) {
+      trial.add(
+          SETTINGS,
+          WARNING,
+          setting,
+          setting
+              + " can be read here and by Connect's REST API: write ${env:NAME} or"
+              + " ${file:PATH:KEY}");
+    }
+    try {
+      String resolved =
+          new ConfigTransformer(providers)
+              .transform(Map.of(setting, value))
+              .data()
+              .getOrDefault(setting, value);
+      Matcher left = ConfigTransformer.DEFAULT_PATTERN.matcher(resolved);
+      if (left.find() && providers.containsKey(left.group(1))) {
+        trial.fault(
+            SETTINGS,
+            setting,
+            left.group(1).equals("env")
+                ? "%s is not in the worker's environment: export it and start the worker anew, or write ${file:PATH:KEY}"
+                    .formatted(left.group(4))
+                : "the worker finds nothing for %s: a file of secrets has lines of KEY=VALUE"
+                    .formatted(left.group()));
+      }
+      return resolved;
+    } catch (KafkaException failure) {
+      trial.fault(
+          SETTINGS,
+          setting,
+          Causes.sentence(failure) + ": name a file on the worker's machine, by its whole path");
+      return value;
+    }
+  }
+
+  private void checkConverter(String converter) {
+    if (written.containsKey(converter)) {
+      Plugins plugins = trial.worker.plugins();
+      learnPlugin(
+          converter,
+          converter + ".",
+          converter.startsWith("header") ? plugins.headerConverters() : plugins.converters());
+      return;
+    }
+    written.keySet().stream()
+        .filter(setting -> setting.startsWith(converter + "."))
+        .forEach(setting ->
+            trial.fault(
+                SETTINGS,
+                setting,
+                "%s does nothing unless %s is set here too: add '%s = JsonConverter'"
+                    .formatted(setting, converter, converter)));
+  }
+
+  private void learn(String kind, Set<? extends PluginDesc<?>> installed) {
+    for (String alias : Pipeline.items(written, kind)) {
+      String prefix = kind + "." + alias + ".";
+      Stream.of("type", "predicate", "negate", "plugin.version")
+          .forEach(each -> known.add(prefix + each));
+      if (written.containsKey(prefix + "type")) {
+        learnPlugin(prefix + "type", prefix, installed);
+      } else {
+        unknownPrefixes.add(prefix);
+        trial.fault(SETTINGS, kind, "'%s' has no class: add %stype".formatted(alias, prefix));
+      }
+    }
+  }
+
+  private void learnPlugin(String setting, String prefix, Set<? extends PluginDesc<?>> installed) {
+    String name = trial.setting(setting);
+    try {
+      ConfigDef definition =
+          switch (trial.plugin(name)) {
+            case Transformation<?> transform -> transform.config();
+            case Predicate<?> predicate -> predicate.config();
+            case Converter converter -> converter.config();
+            default -> new ConfigDef();
+          };
+      definition.names().forEach(each -> known.add(prefix + each));
+    } catch (ClassNotFoundException | KafkaException _) {
+      unknownPrefixes.add(prefix);
+      List<String> classes = installed.stream().map(PluginDesc::className).toList();
+      trial.fault(
+          SETTINGS,
+          setting,
+          "the worker has no %s: %s"
+              .formatted(
+                  name,
+                  nearest(name, classes)
+                      .or(() -> nearest(name + "$Value", classes))
+                      .map(meant -> "did you mean " + meant + "?")
+                      .orElse("'bin/milena connect install GROUP:ARTIFACT:VERSION' fetches it")));
+    }
+  }
+
+  private String noConnector() {
+    String name = trial.setting(Pipeline.CONNECTOR);
+    if (name.isEmpty()) {
+      return "connector.class is missing: 'bin/milena connect example NAME' prints a file to begin"
+                 + " with";
+    }
+    Optional<String> installed =
+        nearest(
+            name, trial.worker.plugins().connectors().stream().map(PluginDesc::className).toList());
+    Optional<String> meant =
+        KnownConnector.named(name)
+            .map(each -> each.classes().getFirst())
+            .or(() ->
+                nearest(
+                    name,
+                    KnownConnector.ALL.stream().flatMap(each -> each.classes().stream()).toList()));
+    String missing = "the worker has no connector " + name + ". ";
+    if (installed.isPresent()) {
+      return missing + "Did you mean " + installed.get() + "?";
+    }
+    return missing
+        + meant
+            .filter(each -> !name.endsWith(each))
+            .map(each -> "Did you mean " + each + "? ")
+            .orElse("")
+        + "'bin/milena connect install %s' fetches it; then start the worker anew"
+            .formatted(
+                meant
+                    .flatMap(KnownConnector::ofClass)
+                    .map(KnownConnector::name)
+                    .orElse("GROUP:ARTIFACT:VERSION"));
+  }
+
+  private static Optional<String> nearest(String name, List<String> classes) {
+    Map<String, String> bySimpleName = new TreeMap<>();
+    classes.forEach(each -> bySimpleName.put(KnownConnector.simpleName(each), each));
+    return Spelling.nearest(
+            KnownConnector.simpleName(name), bySimpleName.keySet(), MISSPELT_LETTERS_MAX)
+        .map(bySimpleName::get);
+  }
+
+  private void unknown(String setting) {
+    String[] words = setting.split("\\.");
+    Optional<String> meant = Spelling.nearest(setting, known, MISSPELT_LETTERS_MAX);
+    if (meant.isPresent()) {
+      trial.fault(
+          SETTINGS,
+          setting,
+          "nothing reads %s: did you mean %s? (If it is right, name it in %s)"
+              .formatted(setting, meant.get(), UNCHECKED));
+      // So that the other steps find what else is wrong.
+      trial.settings.putIfAbsent(meant.get(), trial.setting(setting));
+    } else if (setting.matches("(transforms|predicates)\\..+\\..+")
+        && !Pipeline.items(written, words[0]).contains(words[1])) {
+      trial.add(
+          SETTINGS,
+          WARNING,
+          setting,
+          "%s does nothing: add '%s' to %s".formatted(setting, words[1], words[0]));
+    } else if (!HANDED_ON.matcher(setting).matches()) {
+      trial.add(
+          SETTINGS,
+          WARNING,
+          setting,
+          "%s is not among the declared settings: leave it out or, if it is right, name it in %s"
+              .formatted(setting, UNCHECKED));
+    }
+  }
+}

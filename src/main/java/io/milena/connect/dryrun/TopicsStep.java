@@ -1,0 +1,207 @@
+package io.milena.connect.dryrun;
+
+import static io.milena.pipeline.Finding.Step.TOPICS;
+
+import io.milena.common.Spelling;
+import io.milena.pipeline.Causes;
+import io.milena.pipeline.Finding.Severity;
+import io.milena.pipeline.Need;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.ExecutionException;
+import java.util.stream.Collectors;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.CreateTopicsOptions;
+import org.apache.kafka.clients.admin.DescribeTopicsOptions;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.TopicDescription;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.errors.AuthorizationException;
+import org.apache.kafka.common.errors.TopicExistsException;
+import org.apache.kafka.common.errors.TransactionalIdNotFoundException;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
+import org.apache.kafka.common.resource.PatternType;
+import org.apache.kafka.common.resource.ResourcePatternFilter;
+import org.apache.kafka.common.resource.ResourceType;
+import org.apache.kafka.common.utils.internals.SecurityUtils;
+
+/** Step 3: whether topics are there or can be made, and the worker has the rights that it needs. */
+final class TopicsStep {
+
+  private static final String SOURCE_REPLICAS = "topic.creation.default.replication.factor";
+  private static final String LETTER_REPLICAS = "errors.deadletterqueue.topic.replication.factor";
+
+  private final Trial trial;
+  private final Admin admin;
+  private final List<Need> needsOfSources;
+  private final List<ConsumerRecord<byte[], byte[]>> wouldBeWritten;
+  private final Severity ofMissingTopic;
+
+  TopicsStep(
+      Trial trial,
+      List<Need> needsOfSources,
+      List<ConsumerRecord<byte[], byte[]>> wouldBeWritten,
+      Severity ofMissingTopic) {
+    this.trial = trial;
+    this.admin = trial.worker.admin();
+    this.needsOfSources = needsOfSources;
+    this.wouldBeWritten = wouldBeWritten;
+    this.ofMissingTopic = ofMissingTopic;
+  }
+
+  void run() throws ExecutionException, InterruptedException {
+    int nodes = admin.describeCluster().nodes().get().size();
+    for (String setting : List.of(SOURCE_REPLICAS, LETTER_REPLICAS)) {
+      if (trial.setting(setting).matches("\\d{1,5}")
+          && Integer.parseInt(trial.setting(setting)) > nodes) {
+        trial.fault(
+            TOPICS,
+            setting,
+            "%s replicas take as many nodes, and the cluster has %d: leave %s out"
+                .formatted(trial.setting(setting), nodes, setting));
+      }
+    }
+    if (trial.settings.keySet().stream()
+        .anyMatch(setting -> setting.matches("\\w+\\.override\\.(bootstrap|sasl|ssl)\\..*"))) {
+      trial.add(TOPICS, Severity.SKIPPED, "", "this pipeline has a login or a cluster of its own");
+      return;
+    }
+    Set<String> topics = admin.listTopics().names().get();
+    for (Need need : needs()) {
+      try {
+        check(need, topics);
+      } catch (ExecutionException failure) {
+        switch (failure.getCause()) {
+          case AuthorizationException _ -> denied(need);
+          case UnknownTopicOrPartitionException _ -> missing(need, topics);
+          case TransactionalIdNotFoundException _, TopicExistsException _ -> {}
+          case null, default -> trial.fault(TOPICS, need.setting(), Causes.sentence(failure));
+        }
+      }
+    }
+    String pattern = trial.setting("topics.regex");
+    if (!pattern.isEmpty()
+        && !trial.isFaulty("topics.regex"::equals)
+        && trial.samples.isEmpty()
+        && topics.stream().noneMatch(topic -> topic.matches(pattern))) {
+      trial.add(
+          TOPICS,
+          Severity.WARNING,
+          "topics.regex",
+          "no topic that the worker may see matches " + pattern + " yet");
+    }
+  }
+
+  private Set<Need> needs() {
+    Set<Need> needs =
+        new LinkedHashSet<>(Need.of(trial.worker.group(), trial.settings, trial.isSink()));
+    if (!trial.isSink()) {
+      trial.samples.stream()
+          .map(stages -> stages.getLast().topic())
+          .filter(topic -> !topic.isEmpty())
+          .forEach(topic ->
+              needs.add(
+                  Need.named(
+                      "", ResourceType.TOPIC, topic, AclOperation.CREATE, AclOperation.WRITE)));
+    }
+    return needs;
+  }
+
+  private void check(Need need, Set<String> topics)
+      throws ExecutionException, InterruptedException {
+    String name = need.resource().name();
+    boolean isPrefix = need.resource().patternType() == PatternType.PREFIXED;
+    switch (need.resource().resourceType()) {
+      case GROUP -> admin.listConsumerGroupOffsets(name).all().get();
+      case TRANSACTIONAL_ID -> {
+        if (isPrefix && trial.worker.settings().exactlyOnceSourceEnabled()) {
+          admin.describeTransactions(List.of(name + "0")).all().get();
+        }
+      }
+      case TOPIC -> {
+        if (!isPrefix) {
+          checkTopic(need, topics.contains(name));
+        }
+      }
+      default -> {}
+    }
+  }
+
+  private void checkTopic(Need need, boolean exists)
+      throws ExecutionException, InterruptedException {
+    String name = need.resource().name();
+    if (!exists && need.operations().contains(AclOperation.CREATE)) {
+      admin
+          .createTopics(
+              List.of(new NewTopic(name, Optional.empty(), Optional.empty())),
+              new CreateTopicsOptions().validateOnly(true))
+          .all()
+          .get();
+      return;
+    }
+    for (TopicDescription topic :
+        admin
+            .describeTopics(
+                List.of(name), new DescribeTopicsOptions().includeAuthorizedOperations(true))
+            .allTopicNames()
+            .get()
+            .values()) {
+      Set<AclOperation> allowed = topic.authorizedOperations();
+      if (allowed != null
+          && need.operations().stream()
+              .anyMatch(each -> each != AclOperation.CREATE && !allowed.contains(each))) {
+        denied(need);
+      }
+    }
+  }
+
+  private void denied(Need need) {
+    trial.add(
+        TOPICS,
+        Severity.FAULT,
+        need.setting(),
+        "the worker lacks rights on %s %s (%s): 'bin/milena connect grant %s' gives what the file tells of, 'bin/milena acls add' any other"
+            .formatted(
+                SecurityUtils.resourceTypeName(need.resource().resourceType()),
+                    need.resource().name(),
+                need.operations().stream()
+                        .map(SecurityUtils::operationName)
+                        .collect(Collectors.joining(", ")),
+                    trial.pipeline.file().fileName()));
+  }
+
+  private void missing(Need need, Set<String> existing) {
+    String topic = need.resource().name();
+    Set<String> topics = new TreeSet<>(existing);
+    wouldBeWritten.forEach(record -> topics.add(record.topic()));
+    Optional<String> meant = Spelling.nearest(topic, topics, 2);
+    boolean mayBeMade =
+        needsOfSources.stream()
+            .anyMatch(each ->
+                new ResourcePatternFilter(ResourceType.TOPIC, topic, PatternType.MATCH)
+                    .matches(each.resource()));
+    if (topics.contains(topic) || (mayBeMade && meant.isEmpty())) {
+      trial.add(
+          TOPICS,
+          Severity.NOTE,
+          need.setting(),
+          "topic %s is not there yet: it is left to a source among these files".formatted(topic));
+    } else {
+      trial.add(
+          TOPICS,
+          mayBeMade ? Severity.WARNING : ofMissingTopic,
+          need.setting(),
+          "topic %s does not exist: %s"
+              .formatted(
+                  topic,
+                  meant
+                      .map(each -> "did you mean " + each + "?")
+                      .orElse(
+                          "apply its source first, or 'bin/milena topics create " + topic + "'")));
+    }
+  }
+}

@@ -1,0 +1,97 @@
+package io.milena.connect.dryrun;
+
+import static io.milena.pipeline.Finding.Step.VALUES;
+
+import io.milena.pipeline.Causes;
+import io.milena.pipeline.Finding;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ExecutionException;
+import java.util.regex.Pattern;
+import org.apache.kafka.common.config.ConfigDef;
+import org.apache.kafka.connect.runtime.rest.entities.ConfigInfo;
+import org.apache.kafka.connect.runtime.rest.entities.ConfigInfos;
+import org.apache.kafka.connect.runtime.rest.entities.ConfigValueInfo;
+import org.apache.kafka.connect.util.FutureCallback;
+
+/**
+ * Step 2: Connect's validation. Connectors log in only once all values are right, so it is asked a
+ * second time without those that are wrong.
+ */
+final class ValuesStep {
+
+  private static final Pattern PLUGIN_SETTING =
+      Pattern.compile("(transforms|predicates|\\w+\\.converter)(\\..*)?");
+
+  private final Trial trial;
+
+  ValuesStep(Trial trial) {
+    this.trial = trial;
+  }
+
+  void run() throws ExecutionException, InterruptedException {
+    Map<String, String> settings = new HashMap<>(trial.settings);
+    // A class that is not there would be all that Connect tells.
+    if (trial.isFaulty(setting -> setting.matches("transforms|predicates|.*\\.(type|converter)"))) {
+      settings.keySet().removeIf(PLUGIN_SETTING.asMatchPredicate());
+    }
+    Set<String> wrong = new HashSet<>();
+    validate(settings)
+        .forEach((setting, message) -> {
+          if (LoginStep.isAboutLogin(message)) {
+            LoginStep.refused(trial, setting, message);
+          } else {
+            wrong.add(setting);
+            trial.fault(VALUES, setting, explained(setting, message));
+          }
+        });
+    if (wrong.isEmpty()
+        || trial.hasFault(Finding.Step.LOGIN)
+        || trial.isFaulty(LoginStep::isForLogin)) {
+      return;
+    }
+    settings.keySet().removeAll(wrong);
+    wrong.stream().filter(this::hasNoDefault).forEach(setting -> settings.put(setting, "1"));
+    validate(settings)
+        .forEach((setting, message) -> {
+          if (LoginStep.isAboutLogin(message)) {
+            LoginStep.refused(trial, setting, message);
+          }
+        });
+  }
+
+  private boolean hasNoDefault(String setting) {
+    ConfigDef.ConfigKey key = trial.connector().config().configKeys().get(setting);
+    return key != null && (!key.hasDefault() || key.defaultValue == null);
+  }
+
+  private String explained(String setting, String message) {
+    ConfigDef.ConfigKey key = trial.connector().config().configKeys().get(setting);
+    if (!trial.settings.containsKey(setting) && message.contains("required")) {
+      String meaning =
+          key == null || key.documentation == null
+              ? ""
+              : ". " + key.documentation.split("\\.\\s", 2)[0];
+      return setting + " is missing: add it" + meaning;
+    }
+    return (message.contains(setting) ? "" : setting + ": ") + Causes.sentence(message);
+  }
+
+  /** The first complaint of each setting. */
+  private Map<String, String> validate(Map<String, String> settings)
+      throws ExecutionException, InterruptedException {
+    FutureCallback<ConfigInfos> answer = new FutureCallback<>();
+    trial.worker.herder().validateConnectorConfig(settings, answer, false);
+    Map<String, String> complaints = new TreeMap<>();
+    for (ConfigInfo each : trial.<ConfigInfos>inConnector(answer::get).configs()) {
+      ConfigValueInfo value = each.configValue();
+      if (value != null && !value.errors().isEmpty()) {
+        complaints.put(value.name(), String.valueOf(value.errors().getFirst()));
+      }
+    }
+    return complaints;
+  }
+}

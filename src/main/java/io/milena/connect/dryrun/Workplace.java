@@ -1,0 +1,62 @@
+package io.milena.connect.dryrun;
+
+import io.milena.pipeline.WorkerGroup;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.common.config.provider.ConfigProvider;
+import org.apache.kafka.common.serialization.ByteArrayDeserializer;
+import org.apache.kafka.connect.runtime.Herder;
+import org.apache.kafka.connect.runtime.WorkerConfig;
+import org.apache.kafka.connect.runtime.isolation.Plugins;
+
+/**
+ * What a dry run needs of its worker.
+ *
+ * @param settings the worker's
+ * @param client those by which its clients reach the cluster
+ * @param login the names of those among them by which they log in
+ */
+public record Workplace(
+    Herder herder,
+    WorkerConfig settings,
+    WorkerGroup group,
+    Admin admin,
+    Map<String, Object> client,
+    Set<String> login) {
+
+  /** The worker's: HOST:PORT of its REST API. */
+  public String id() {
+    return herder.connectMetrics().workerId();
+  }
+
+  Plugins plugins() {
+    return herder.plugins();
+  }
+
+  /** A consumer of committed bytes, of no group. */
+  KafkaConsumer<byte[], byte[]> consumer() {
+    Map<String, Object> all = new HashMap<>(client);
+    all.put(ConsumerConfig.ALLOW_AUTO_CREATE_TOPICS_CONFIG, false);
+    all.put(ConsumerConfig.ISOLATION_LEVEL_CONFIG, "read_committed");
+    return new KafkaConsumer<>(all, new ByteArrayDeserializer(), new ByteArrayDeserializer());
+  }
+
+  /** The providers of {@code ${name:...}}, which the caller closes. */
+  Map<String, ConfigProvider> providers() {
+    Map<String, ConfigProvider> providers = new HashMap<>();
+    for (String name : settings.getList(WorkerConfig.CONFIG_PROVIDERS_CONFIG)) {
+      providers.put(
+          name,
+          plugins()
+              .newConfigProvider(
+                  settings,
+                  WorkerConfig.CONFIG_PROVIDERS_CONFIG + "." + name,
+                  Plugins.ClassLoaderUsage.PLUGINS));
+    }
+    return providers;
+  }
+}

@@ -1,0 +1,185 @@
+package io.milena.connect.search;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.milena.pipeline.Causes;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.cert.Certificate;
+import java.security.cert.CertificateFactory;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManagerFactory;
+import org.apache.kafka.connect.errors.ConnectException;
+import org.apache.kafka.connect.errors.RetriableException;
+
+/**
+ * Elasticsearch or OpenSearch, by HTTP. What may pass is thrown as {@link RetriableException}, all
+ * else as {@link ConnectException}.
+ */
+final class SearchEngine implements AutoCloseable {
+
+  private static final ObjectMapper JSON = new ObjectMapper();
+  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration BULK_TIMEOUT = Duration.ofSeconds(90);
+  private static final int ANSWER_BYTES_MAX = 16 << 20;
+
+  private final SearchSettings settings;
+  private final String url;
+  private final HttpClient client;
+
+  SearchEngine(SearchSettings settings) {
+    this.settings = settings;
+    url = settings.getString(SearchSettings.URL).replaceFirst("/+$", "");
+    HttpClient.Builder builder =
+        HttpClient.newBuilder()
+            .version(HttpClient.Version.HTTP_1_1)
+            .connectTimeout(CONNECT_TIMEOUT);
+    String authority = settings.getString(SearchSettings.AUTHORITY);
+    client = (authority.isEmpty() ? builder : builder.sslContext(trusting(authority))).build();
+  }
+
+  /** Finds out whether it is there and knows the user, who need not have the right to ask that. */
+  void logIn() {
+    HttpResponse<String> answer = send(request("/").timeout(CONNECT_TIMEOUT));
+    if (answer.statusCode() != 403 && !read(answer).path("version").has("number")) {
+      throw stranger();
+    }
+  }
+
+  /**
+   * Sends actions.
+   *
+   * @return why documents were refused for what they are, by their places among the actions
+   */
+  Map<Integer, String> bulk(List<String> actions) {
+    JsonNode items =
+        read(send(
+                request("/_bulk?filter_path=items.*.status,items.*.error")
+                    .timeout(BULK_TIMEOUT)
+                    .header("Content-Type", "application/x-ndjson")
+                    .POST(
+                        HttpRequest.BodyPublishers.ofByteArray(
+                            String.join("", actions).getBytes(UTF_8)))))
+            .path("items");
+    if (items.size() != actions.size()) {
+      throw stranger();
+    }
+    Map<Integer, String> refused = new TreeMap<>();
+    for (int i = 0; i < items.size(); i++) {
+      boolean isDelete = items.get(i).has("delete");
+      JsonNode item = items.get(i).path(isDelete ? "delete" : "index");
+      int status = item.path("status").asInt();
+      // 409: a later version is there.
+      if (status / 100 == 2 || status == 409 || (isDelete && status == 404)) {
+        continue;
+      }
+      String type = item.at("/error/type").asText();
+      String reason = item.at("/error/reason").asText(type);
+      if (status != 400 || type.contains("index_")) {
+        // Busy, closed, read-only, not ours: as dead letters, all documents would go the same way.
+        throw new RetriableException(
+            "%s takes no documents now (%d %s): %s".formatted(url, status, type, reason));
+      }
+      refused.put(i, reason);
+    }
+    return refused;
+  }
+
+  private HttpRequest.Builder request(String path) {
+    HttpRequest.Builder request = HttpRequest.newBuilder(URI.create(url + path));
+    String key = settings.getPassword(SearchSettings.API_KEY).value();
+    String user = settings.getString(SearchSettings.USER);
+    if (!key.isEmpty()) {
+      request.header("Authorization", "ApiKey " + key);
+    } else if (!user.isEmpty()) {
+      String login = user + ":" + settings.getPassword(SearchSettings.PASSWORD).value();
+      request.header(
+          "Authorization", "Basic " + Base64.getEncoder().encodeToString(login.getBytes(UTF_8)));
+    }
+    return request;
+  }
+
+  private HttpResponse<String> send(HttpRequest.Builder request) {
+    try {
+      return client.send(
+          request.build(),
+          HttpResponse.BodyHandlers.limiting(
+              HttpResponse.BodyHandlers.ofString(), ANSWER_BYTES_MAX));
+    } catch (IOException failure) {
+      throw new RetriableException(
+          "unable to connect to %s: %s"
+              .formatted(url, Objects.toString(failure.getMessage(), "nobody answers there")));
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+      throw new ConnectException(interrupted);
+    }
+  }
+
+  private JsonNode read(HttpResponse<String> answer) {
+    int status = answer.statusCode();
+    if (status == 401) {
+      throw new RetriableException("authentication failed at " + url);
+    }
+    if (status != 200) {
+      String said =
+          "%s answers %d: %s".formatted(url, status, Causes.shortened(answer.body(), 300));
+      throw status == 400 || status == 413
+          ? new ConnectException(said)
+          : new RetriableException(said);
+    }
+    try {
+      return JSON.readTree(answer.body());
+    } catch (JsonProcessingException _) {
+      throw stranger();
+    }
+  }
+
+  private RetriableException stranger() {
+    return new RetriableException(
+        "unable to connect to %s: what answers there is neither Elasticsearch nor OpenSearch"
+            .formatted(url));
+  }
+
+  private static SSLContext trusting(String file) {
+    try (InputStream pem = Files.newInputStream(Path.of(file))) {
+      KeyStore trusted = KeyStore.getInstance(KeyStore.getDefaultType());
+      trusted.load(null, null);
+      for (Certificate each : CertificateFactory.getInstance("X.509").generateCertificates(pem)) {
+        trusted.setCertificateEntry("authority-" + trusted.size(), each);
+      }
+      TrustManagerFactory trust =
+          TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+      trust.init(trusted);
+      SSLContext context = SSLContext.getInstance("TLS");
+      context.init(null, trust.getTrustManagers(), null);
+      return context;
+    } catch (IOException | GeneralSecurityException failure) {
+      throw new ConnectException(
+          "%s: %s is no readable PEM file of certificates"
+              .formatted(SearchSettings.AUTHORITY, file),
+          failure);
+    }
+  }
+
+  @Override
+  public void close() {
+    client.shutdownNow();
+  }
+}

@@ -1,0 +1,66 @@
+package io.milena.connect.search;
+
+import static java.util.Objects.requireNonNull;
+
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.common.config.ConfigDef;
+import org.apache.kafka.common.config.ConfigValue;
+import org.apache.kafka.connect.connector.Task;
+import org.apache.kafka.connect.errors.ConnectException;
+import org.apache.kafka.connect.sink.SinkConnector;
+
+/** Keeps an index equal to topics: a document for each key, deleted by a tombstone. */
+public final class SearchSinkConnector extends SinkConnector {
+
+  static final String VERSION = "1";
+
+  private Map<String, String> settings = Map.of();
+
+  @Override
+  public ConfigDef config() {
+    return SearchSettings.definition();
+  }
+
+  /** Also logs in, if the settings for that are right. */
+  @Override
+  public org.apache.kafka.common.config.Config validate(Map<String, String> given) {
+    Map<String, ConfigValue> values = config().validateAll(given);
+    ConfigValue url = requireNonNull(values.get(SearchSettings.URL));
+    if (url.errorMessages().isEmpty()) {
+      Map<String, String> login = new HashMap<>(given);
+      login.keySet().removeIf(setting -> !setting.startsWith("connection."));
+      try (SearchEngine engine = new SearchEngine(new SearchSettings(login))) {
+        engine.logIn();
+      } catch (ConnectException | IllegalArgumentException failure) {
+        url.addErrorMessage(failure.getMessage());
+      }
+    }
+    return new org.apache.kafka.common.config.Config(List.copyOf(values.values()));
+  }
+
+  @Override
+  public void start(Map<String, String> given) {
+    settings = given;
+  }
+
+  @Override
+  public Class<? extends Task> taskClass() {
+    return SearchSinkTask.class;
+  }
+
+  @Override
+  public List<Map<String, String>> taskConfigs(int tasksMax) {
+    return Collections.nCopies(tasksMax, settings);
+  }
+
+  @Override
+  public void stop() {}
+
+  @Override
+  public String version() {
+    return VERSION;
+  }
+}

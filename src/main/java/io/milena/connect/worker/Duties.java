@@ -1,0 +1,151 @@
+package io.milena.connect.worker;
+
+import io.milena.connect.dryrun.Workplace;
+import io.milena.pipeline.KnownConnector;
+import io.milena.pipeline.WorkerDirectory;
+import io.milena.pipeline.message.PipelineStatus;
+import io.milena.pipeline.message.WorkerAnswer;
+import io.milena.pipeline.message.WorkerReport;
+import io.milena.pipeline.message.WorkerRequest;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Semaphore;
+import org.apache.kafka.connect.runtime.standalone.StandaloneConfig;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The threads that a worker has beside Connect's: to report, to answer, to follow a directory. */
+final class Duties {
+
+  private static final Logger LOG = LoggerFactory.getLogger(Duties.class);
+  private static final Duration LOOK_PAUSE = Duration.ofMillis(500);
+  private static final Duration FAILURE_PAUSE = Duration.ofSeconds(5);
+
+  /** A dry run holds a connector and its connections. */
+  private static final int REQUESTS_MAX = 4;
+
+  private interface Duty {
+    void run() throws IOException, InterruptedException;
+  }
+
+  private final Workplace worker;
+  private final WorkerTopics topics;
+  private final Operations operations;
+  private final Supervisor supervisor;
+  private final Optional<FollowedDirectory> directory;
+  private final Semaphore requests = new Semaphore(REQUESTS_MAX);
+  private volatile boolean isLeaving;
+
+  Duties(Workplace worker, WorkerTopics topics, Operations operations, Troubles troubles)
+      throws IOException {
+    this.worker = worker;
+    this.topics = topics;
+    this.operations = operations;
+    supervisor = new Supervisor(worker, troubles);
+    String followed = worker.settings().originalsStrings().get(WorkerDirectory.PIPELINES);
+    directory =
+        followed == null
+            ? Optional.empty()
+            : Optional.of(new FollowedDirectory(Path.of(followed), operations));
+  }
+
+  /**
+   * Applies the directory once, and takes them up.
+   *
+   * @return the first report
+   */
+  List<PipelineStatus> begin() throws IOException, InterruptedException {
+    Runtime.getRuntime().addShutdownHook(new Thread(this::leave, "milena-leave"));
+    repeat("reports", WorkerReport.INTERVAL, this::report);
+    repeat("requests", Duration.ZERO, () -> topics.requestsTo(worker.id()).forEach(this::take));
+    if (directory.isPresent()) {
+      directory.get().look();
+      repeat("directory", LOOK_PAUSE, directory.get()::look);
+    }
+    return report();
+  }
+
+  private void take(WorkerRequest request) {
+    if (!requests.tryAcquire()) {
+      topics.answer(
+          request,
+          WorkerAnswer.refused(
+              503, "the worker is busy with %d other requests: try again".formatted(REQUESTS_MAX)));
+      return;
+    }
+    Thread.ofPlatform()
+        .daemon()
+        .name("milena-request")
+        .start(() -> {
+          try {
+            WorkerAnswer answer = operations.answer(request);
+            report(); // Who has the answer looks at the status next.
+            topics.answer(request, answer);
+          } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+          } finally {
+            requests.release();
+          }
+        });
+  }
+
+  private synchronized List<PipelineStatus> report() {
+    if (isLeaving) {
+      return List.of();
+    }
+    List<PipelineStatus> pipelines =
+        supervisor.round(directory.map(FollowedDirectory::refused).orElse(Map.of()));
+    send(pipelines);
+    return pipelines;
+  }
+
+  private synchronized void leave() {
+    isLeaving = true;
+    send(List.of());
+    topics.close();
+  }
+
+  private void send(List<PipelineStatus> pipelines) {
+    List<String> connectors =
+        worker.herder().plugins().connectors().stream()
+            .map(each -> KnownConnector.simpleName(each.className()))
+            .distinct()
+            .toList();
+    topics.report(
+        new WorkerReport(
+            worker.id(),
+            worker.settings() instanceof StandaloneConfig,
+            isLeaving,
+            connectors,
+            pipelines));
+  }
+
+  private void repeat(String name, Duration pause, Duty duty) {
+    Thread.ofPlatform()
+        .daemon()
+        .name("milena-" + name)
+        .start(() -> {
+          try {
+            while (!isLeaving) {
+              Thread.sleep(succeeds(name, duty) ? pause : FAILURE_PAUSE);
+            }
+          } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+          }
+        });
+  }
+
+  private static boolean succeeds(String name, Duty duty) throws InterruptedException {
+    try {
+      duty.run();
+      return true;
+    } catch (IOException | RuntimeException failure) {
+      LOG.warn("Cannot see to the {} now", name, failure);
+      return false;
+    }
+  }
+}

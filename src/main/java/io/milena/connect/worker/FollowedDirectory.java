@@ -1,0 +1,92 @@
+package io.milena.connect.worker;
+
+import io.milena.pipeline.Finding;
+import io.milena.pipeline.PipelineFile;
+import io.milena.pipeline.Restarts;
+import io.milena.pipeline.message.Verdict;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.apache.kafka.connect.util.LoggingContext;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps connectors as the files of a directory say. A file is applied when it changes, and again
+ * with growing pauses while it is refused: its database may just not be up yet. What somebody
+ * changes by REST stays until then, and is shown.
+ */
+final class FollowedDirectory {
+
+  private static final Logger LOG = LoggerFactory.getLogger(FollowedDirectory.class);
+
+  private record Refusal(String faults, Restarts tries) {}
+
+  private final Path directory;
+  private final Operations operations;
+  private final Map<String, Refusal> refusals = new ConcurrentHashMap<>();
+  private List<PipelineFile> seen;
+  private @Nullable List<PipelineFile> applied;
+
+  FollowedDirectory(Path directory, Operations operations) throws IOException {
+    this.directory = directory;
+    this.operations = operations;
+    seen = PipelineFile.read(directory);
+  }
+
+  /** Does what is due. Files count once two looks have found the same: editors write in steps. */
+  void look() throws IOException, InterruptedException {
+    List<PipelineFile> files = PipelineFile.read(directory);
+    if (!files.equals(seen)) {
+      seen = files;
+      return;
+    }
+    operations.apply(files.stream().filter(this::isDue).toList(), false).forEach(this::note);
+    if (!files.equals(applied)) {
+      refusals.keySet().retainAll(files.stream().map(PipelineFile::name).toList());
+      operations.removeOthers(PipelineFile.nameOf(directory), files, false);
+      applied = files;
+    }
+  }
+
+  private boolean isDue(PipelineFile file) {
+    Refusal refusal = refusals.get(file.name());
+    return applied == null
+        || !applied.contains(file)
+        || (refusal == null
+            ? operations.running(file.name()).isEmpty()
+            : nowMs() >= refusal.tries.dueMs());
+  }
+
+  private void note(Verdict verdict) {
+    String faults = verdict.faultsInALine();
+    Refusal before = refusals.getOrDefault(verdict.name(), new Refusal("", Restarts.NONE));
+    if (faults.isEmpty()) {
+      refusals.remove(verdict.name());
+    } else {
+      refusals.put(verdict.name(), new Refusal(faults, before.tries.failed("", nowMs())));
+    }
+    if (faults.isEmpty() || !faults.equals(before.faults)) {
+      try (LoggingContext _ = WorkerLogs.of(verdict.name())) {
+        verdict.findings().stream()
+            .filter(Finding::isComplaint)
+            .forEach(each -> LOG.warn("{}", each.in(verdict.fileName())));
+      }
+    }
+  }
+
+  /** The faults of files, by the names of their pipelines; for any thread. */
+  Map<String, String> refused() {
+    return refusals.entrySet().stream()
+        .collect(Collectors.toMap(Map.Entry::getKey, each -> each.getValue().faults));
+  }
+
+  private static long nowMs() {
+    return TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
+  }
+}

@@ -1,0 +1,192 @@
+package io.milena.connect.worker;
+
+import io.milena.connect.dryrun.DryRun;
+import io.milena.connect.dryrun.Workplace;
+import io.milena.pipeline.Causes;
+import io.milena.pipeline.ConnectorSettings;
+import io.milena.pipeline.Finding;
+import io.milena.pipeline.Pipeline;
+import io.milena.pipeline.PipelineFile;
+import io.milena.pipeline.WorkerDirectory;
+import io.milena.pipeline.message.Verdict;
+import io.milena.pipeline.message.Verdict.Change;
+import io.milena.pipeline.message.WorkerAnswer;
+import io.milena.pipeline.message.WorkerRequest;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.connect.runtime.Herder;
+import org.apache.kafka.connect.runtime.rest.entities.ConnectorInfo;
+import org.apache.kafka.connect.runtime.rest.errors.ConnectRestException;
+import org.apache.kafka.connect.util.LoggingContext;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Does what a {@link WorkerRequest} asks. */
+final class Operations {
+
+  private static final Logger LOG = LoggerFactory.getLogger(Operations.class);
+
+  private final Workplace worker;
+  private final Herder herder;
+  private final OwnRest rest;
+
+  Operations(Workplace worker, OwnRest rest) {
+    this.worker = worker;
+    this.herder = worker.herder();
+    this.rest = rest;
+  }
+
+  WorkerAnswer answer(WorkerRequest request) throws InterruptedException {
+    String name = request.subject();
+    try {
+      switch (request.action()) {
+        case APPLY, DRY_RUN -> {
+          boolean isDryRun = request.action() == WorkerRequest.Action.DRY_RUN;
+          List<Verdict> verdicts = new ArrayList<>(apply(request.files(), isDryRun));
+          verdicts.addAll(removeOthers(request.subject(), request.files(), isDryRun));
+          return WorkerAnswer.done(verdicts);
+        }
+        case RESTART -> rest.call("POST", existing(name), "/restart?includeTasks=true", null);
+        case PAUSE -> herder.pauseConnector(existing(name));
+        case RESUME -> herder.resumeConnector(existing(name));
+        case RESET -> reset(existing(name));
+        case REMOVE -> remove(existing(name));
+      }
+      log(name, request.action() + " was asked for");
+      return WorkerAnswer.done(List.of());
+    } catch (ConnectRestException refusal) {
+      return WorkerAnswer.refused(refusal.statusCode(), Causes.sentence(refusal));
+    } catch (RuntimeException failure) {
+      LOG.warn("{} of {} has failed", request.action(), name, failure);
+      return WorkerAnswer.refused(500, Causes.sentence(failure));
+    }
+  }
+
+  /** Applies each file that has no fault, sources first. */
+  List<Verdict> apply(List<PipelineFile> files, boolean isDryRun) throws InterruptedException {
+    DryRun dryRun = new DryRun(worker, isDryRun);
+    List<Verdict> verdicts = new ArrayList<>();
+    for (Pipeline pipeline :
+        files.stream()
+            .map(Pipeline::new)
+            .sorted(Comparator.comparing(Pipeline::readsTopics))
+            .toList()) {
+      boolean isOnly =
+          files.stream().filter(file -> file.name().equals(pipeline.name())).count() == 1;
+      verdicts.add(
+          isOnly
+              ? apply(pipeline, dryRun, isDryRun)
+              : refused(pipeline, "another file has this name too: rename one"));
+    }
+    return verdicts;
+  }
+
+  private Verdict apply(Pipeline pipeline, DryRun dryRun, boolean isDryRun)
+      throws InterruptedException {
+    Map<String, String> running = running(pipeline.name());
+    Map<String, String> wanted = ConnectorSettings.of(pipeline, worker.login());
+    boolean isSame = running.equals(wanted) && pipeline.faults().isEmpty();
+    DryRun.Result result =
+        isSame && !isDryRun ? new DryRun.Result(List.of(), List.of()) : dryRun.of(pipeline);
+    Change change = running.isEmpty() ? Change.CREATED : Change.CHANGED;
+    if (result.findings().stream().anyMatch(each -> each.severity() == Finding.Severity.FAULT)) {
+      change = Change.REFUSED;
+    } else if (isSame) {
+      change = Change.UNCHANGED;
+    } else if (!isDryRun) {
+      try {
+        rest.call("PUT", pipeline.name(), "/config", wanted);
+      } catch (ConnectRestException refusal) {
+        return refused(pipeline, String.valueOf(refusal.getMessage()).replace('\n', ' '));
+      }
+      log(pipeline.name(), "Applied " + pipeline.file().fileName());
+    }
+    return new Verdict(
+        pipeline.name(),
+        pipeline.file().fileName(),
+        change,
+        change == Change.CHANGED ? ConnectorSettings.differences(running, wanted) : List.of(),
+        result.findings(),
+        result.samples());
+  }
+
+  private static Verdict refused(Pipeline pipeline, String fault) {
+    return new Verdict(
+        pipeline.name(),
+        pipeline.file().fileName(),
+        Change.REFUSED,
+        List.of(),
+        List.of(new Finding(Finding.Step.SETTINGS, Finding.Severity.FAULT, 0, fault)),
+        List.of());
+  }
+
+  /** Removes the connectors that came from a directory and have no file there now. */
+  List<Verdict> removeOthers(String directory, List<PipelineFile> files, boolean isDryRun)
+      throws InterruptedException {
+    List<Verdict> verdicts = new ArrayList<>();
+    for (String name : List.copyOf(herder.connectors())) {
+      if (isFrom(name, directory) && files.stream().noneMatch(file -> file.name().equals(name))) {
+        if (!isDryRun) {
+          rest.call("DELETE", name, "", null);
+          log(name, "Removed, as its file is gone; its offsets are kept");
+        }
+        verdicts.add(Verdict.removed(name));
+      }
+    }
+    return verdicts;
+  }
+
+  private boolean isFrom(String name, String directory) {
+    return !directory.isEmpty() && directory.equals(running(name).get(ConnectorSettings.DIRECTORY));
+  }
+
+  private void remove(String name) throws InterruptedException {
+    String followed =
+        worker.settings().originalsStrings().getOrDefault(WorkerDirectory.PIPELINES, "");
+    if (isFrom(name, followed)) {
+      throw new ConnectRestException(
+          409,
+          "the worker follows %s, from where %s would come back: remove its file there"
+              .formatted(followed, name));
+    }
+    rest.call("DELETE", name, "", null);
+  }
+
+  private void reset(String name) throws InterruptedException {
+    String before = herder.connectorStatus(name).connector().state();
+    rest.call("PUT", name, "/stop", null);
+    try {
+      rest.call("DELETE", name, "/offsets", null);
+    } finally {
+      if (before.equals("PAUSED")) {
+        herder.pauseConnector(name);
+      } else if (!before.equals("STOPPED")) {
+        herder.resumeConnector(name);
+      }
+    }
+  }
+
+  /** A connector's settings; none if there is no such connector. */
+  Map<String, String> running(String name) {
+    ConnectorInfo connector = herder.connectorInfo(name);
+    return connector == null ? Map.of() : connector.config();
+  }
+
+  private String existing(String name) {
+    if (running(name).isEmpty()) {
+      throw new ConnectRestException(
+          404,
+          "there is no pipeline '%s': 'bin/milena connect status' shows which there are"
+              .formatted(name));
+    }
+    return name;
+  }
+
+  private static void log(String pipeline, String text) {
+    try (LoggingContext _ = WorkerLogs.of(pipeline)) {
+      LOG.info("{}", text);
+    }
+  }
+}

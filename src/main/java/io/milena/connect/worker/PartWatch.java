@@ -1,0 +1,199 @@
+package io.milena.connect.worker;
+
+import io.milena.connect.worker.WorkerLogs.Origin;
+import io.milena.pipeline.Causes;
+import io.milena.pipeline.Restarts;
+import io.milena.pipeline.message.PipelineStatus.Part;
+import io.milena.pipeline.message.PipelineStatus.State;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.MetricName;
+import org.apache.kafka.common.metrics.KafkaMetric;
+import org.apache.kafka.connect.runtime.AbstractStatus;
+import org.apache.kafka.connect.runtime.Herder;
+import org.apache.kafka.connect.runtime.rest.entities.ConnectorOffsets;
+import org.apache.kafka.connect.util.ConnectorTaskId;
+import org.apache.kafka.connect.util.FutureCallback;
+import org.apache.kafka.connect.util.LoggingContext;
+import org.apache.kafka.connect.util.SinkUtils;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Looks after one connector or task of this worker: its rate, and its {@link Restarts}. */
+final class PartWatch {
+
+  private static final Logger LOG = LoggerFactory.getLogger(PartWatch.class);
+  private static final long RATE_MS_MIN = 1_000;
+  private static final int OFFSETS_WAIT_SECONDS = 2;
+
+  private final Herder herder;
+  private final Troubles troubles;
+  private final Origin origin;
+
+  private Restarts restarts = Restarts.NONE;
+  private @Nullable AbstractStatus<?> counted;
+  private volatile boolean isRestartAsked;
+  private long records;
+  private long recordsAtMs;
+  private double rate;
+
+  PartWatch(Herder herder, Troubles troubles, Origin origin, long nowMs) {
+    this.herder = herder;
+    this.troubles = troubles;
+    this.origin = origin;
+    recordsAtMs = nowMs;
+  }
+
+  /** A part as Connect's status alone tells it. */
+  static Part plain(Origin origin, AbstractStatus<?> status) {
+    State state =
+        switch (status.state()) {
+          case RUNNING -> State.RUNNING;
+          case PAUSED -> State.PAUSED;
+          case STOPPED -> State.STOPPED;
+          case FAILED -> State.RETRYING;
+          case UNASSIGNED, RESTARTING, DESTROYED -> State.WAITING;
+        };
+    return new Part(
+        origin.task() == Origin.CONNECTOR ? "connector" : "task " + origin.task(),
+        status.workerId(),
+        state,
+        0,
+        0,
+        "");
+  }
+
+  /** How it is; restarts it if that is due. */
+  Part look(AbstractStatus<?> status, long nowMs) {
+    long total = measure(nowMs);
+    Part plain = plain(origin, status);
+    State state = plain.state();
+    String cause = "";
+    if (status.state() == AbstractStatus.State.FAILED) {
+      cause = mend(status, nowMs);
+      state = restarts.isGivenUp() ? State.FAILED : State.RETRYING;
+    } else if (state == State.RUNNING) {
+      cause = troubles.recent(origin).orElse("");
+      state = cause.isEmpty() ? state : State.RETRYING;
+    }
+    return new Part(plain.name(), plain.worker(), state, total, rate, cause);
+  }
+
+  @SuppressWarnings("ReferenceEquality") // The next failure is an equal status, but another one.
+  private String mend(AbstractStatus<?> status, long nowMs) {
+    String trace = Objects.toString(status.trace(), "");
+    if (status != counted) {
+      counted = status;
+      isRestartAsked = false;
+      restarts = restarts.failed(recordToBlame(trace), nowMs);
+      try (LoggingContext _ = WorkerLogs.of(origin.pipeline())) {
+        LOG.warn("{}", cause(trace, nowMs));
+      }
+    }
+    if (!isRestartAsked && nowMs >= restarts.dueMs()) {
+      isRestartAsked = true;
+      org.apache.kafka.connect.util.Callback<Void> done =
+          (failure, _) -> {
+            if (failure != null) {
+              isRestartAsked = false;
+            }
+          };
+      if (origin.task() == Origin.CONNECTOR) {
+        herder.restartConnector(origin.pipeline(), done);
+      } else {
+        herder.restartTask(new ConnectorTaskId(origin.pipeline(), origin.task()), done);
+      }
+    }
+    return cause(trace, nowMs);
+  }
+
+  private String cause(String trace, long nowMs) {
+    if (!restarts.isGivenUp()) {
+      return "%s (failure %d; tried again in %d s)"
+          .formatted(
+              Causes.sentence(trace),
+              restarts.failures(),
+              Math.max(0, Math.ceilDiv(restarts.dueMs() - nowMs, 1_000)));
+    }
+    return "failed twice at %s: %s. Mend that and 'bin/milena connect restart %s'%s"
+        .formatted(
+            restarts.record(),
+            Causes.sentence(trace),
+            origin.pipeline(),
+            isIntolerance(trace) ? ", or go past such records with errors.tolerance = all" : "");
+  }
+
+  private static boolean isIntolerance(String trace) {
+    return trace.contains("Tolerance exceeded");
+  }
+
+  private String recordToBlame(String trace) {
+    if (Causes.isPassing(trace)) {
+      return "";
+    }
+    if (isIntolerance(trace)) {
+      return troubles.lastRecord(origin);
+    }
+    return trace.contains("WorkerSinkTask.deliverMessages") ? uncommitted() : "";
+  }
+
+  /** A sink that just throws does not say at which record: at one behind what it has committed. */
+  private String uncommitted() {
+    FutureCallback<ConnectorOffsets> offsets = new FutureCallback<>();
+    herder.connectorOffsets(origin.pipeline(), offsets);
+    try {
+      String places =
+          offsets.get(OFFSETS_WAIT_SECONDS, TimeUnit.SECONDS).offsets().stream()
+              .map(each ->
+                  "offset %s of %s-%s"
+                      .formatted(
+                          each.offset().get(SinkUtils.KAFKA_OFFSET_KEY),
+                          each.partition().get(SinkUtils.KAFKA_TOPIC_KEY),
+                          each.partition().get(SinkUtils.KAFKA_PARTITION_KEY)))
+              .sorted()
+              .collect(Collectors.joining(", "));
+      return places.isEmpty()
+          ? "its first records"
+          : "the records from " + Causes.shortened(places, 300) + " on";
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+      return "";
+    } catch (ExecutionException | java.util.concurrent.TimeoutException _) {
+      return "";
+    }
+  }
+
+  private long measure(long nowMs) {
+    long total =
+        metric("source-task-metrics", "source-record-write-total")
+            + metric("sink-task-metrics", "sink-record-send-total");
+    if (total > records) {
+      troubles.over(origin);
+    }
+    if (nowMs - recordsAtMs >= RATE_MS_MIN) {
+      rate = (total < records ? total : total - records) * 1_000.0 / (nowMs - recordsAtMs);
+      records = total;
+      recordsAtMs = nowMs;
+    }
+    return total;
+  }
+
+  private long metric(String group, String name) {
+    KafkaMetric metric =
+        herder
+            .connectMetrics()
+            .metrics()
+            .metric(
+                new MetricName(
+                    name,
+                    group,
+                    "",
+                    Map.of(
+                        "connector", origin.pipeline(), "task", Integer.toString(origin.task()))));
+    return metric != null && metric.metricValue() instanceof Number number ? number.longValue() : 0;
+  }
+}

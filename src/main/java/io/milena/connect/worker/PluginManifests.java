@@ -1,0 +1,66 @@
+package io.milena.connect.worker;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.github.classgraph.ClassGraph;
+import io.github.classgraph.ClassInfo;
+import io.github.classgraph.ScanResult;
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.jar.JarEntry;
+import java.util.jar.JarOutputStream;
+import java.util.stream.Stream;
+import org.apache.kafka.connect.runtime.isolation.PluginType;
+import org.apache.kafka.connect.runtime.isolation.PluginUtils;
+
+/**
+ * Writes the ServiceLoader manifests that a plugin lacks into a jar beside its others (KIP-898). So
+ * its classes are searched once, by {@code connect install}, and not at each start of a worker.
+ */
+public final class PluginManifests {
+
+  private PluginManifests() {}
+
+  /** Takes the plugin's directory, and prints the names of its connectors. */
+  public static void main(String[] arguments) throws IOException {
+    Path directory = Path.of(arguments[0]).toRealPath();
+    List<Object> jars = new ArrayList<>(PluginUtils.pluginUrls(directory));
+    // What they extend may lie with the worker.
+    Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
+        .filter(jar -> Path.of(jar).getFileName().toString().startsWith("connect-"))
+        .forEach(jars::add);
+    try (ScanResult scan =
+            new ClassGraph()
+                .overrideClasspath(jars)
+                .enableClassInfo()
+                .ignoreClassVisibility()
+                .enableExternalClasses()
+                .scan();
+        JarOutputStream manifests =
+            new JarOutputStream(Files.newOutputStream(directory.resolve("milena-manifests.jar")))) {
+      for (PluginType type : PluginType.values()) {
+        Class<?> base = type.superClass();
+        List<String> classes =
+            (base.isInterface() ? scan.getClassesImplementing(base) : scan.getSubclasses(base))
+                .filter(each -> isPluginIn(directory, each))
+                .getNames();
+        manifests.putNextEntry(new JarEntry("META-INF/services/" + base.getName()));
+        manifests.write(String.join("\n", classes).getBytes(UTF_8));
+        if (type == PluginType.SOURCE || type == PluginType.SINK) {
+          classes.forEach(System.out::println);
+        }
+      }
+    }
+  }
+
+  private static boolean isPluginIn(Path directory, ClassInfo type) {
+    return type.getResource() != null
+        && type.isPublic()
+        && !type.isAbstract()
+        && type.getClasspathElementFile().toPath().startsWith(directory);
+  }
+}

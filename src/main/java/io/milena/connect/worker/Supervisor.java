@@ -1,0 +1,164 @@
+package io.milena.connect.worker;
+
+import io.milena.connect.dryrun.Workplace;
+import io.milena.connect.worker.WorkerLogs.Origin;
+import io.milena.pipeline.ConnectorSettings;
+import io.milena.pipeline.KnownConnector;
+import io.milena.pipeline.Pipeline;
+import io.milena.pipeline.message.PipelineStatus;
+import io.milena.pipeline.message.PipelineStatus.Part;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.ListOffsetsOptions;
+import org.apache.kafka.clients.admin.ListOffsetsResult;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.connect.runtime.AbstractStatus;
+import org.apache.kafka.connect.runtime.Herder;
+import org.apache.kafka.connect.runtime.rest.entities.ConnectorInfo;
+import org.apache.kafka.connect.runtime.rest.entities.ConnectorType;
+import org.apache.kafka.connect.storage.StatusBackingStore;
+import org.apache.kafka.connect.util.ConnectorTaskId;
+
+/**
+ * Makes the round of all pipelines. Each worker looks after the parts that it runs, so nothing is
+ * restarted twice, and no worker is needed in particular.
+ */
+final class Supervisor {
+
+  private static final int TOPICS_MAX = 20;
+  private static final int COUNT_WAIT_MS = 1_000;
+
+  private final Workplace worker;
+  private final Herder herder;
+  private final Troubles troubles;
+  private final Map<Origin, PartWatch> watches = new HashMap<>();
+
+  Supervisor(Workplace worker, Troubles troubles) {
+    this.worker = worker;
+    this.herder = worker.herder();
+    this.troubles = troubles;
+  }
+
+  /**
+   * Restarts what is due, and tells how all are. For one thread at a time.
+   *
+   * @param refused why files were not applied, by the names of their pipelines
+   */
+  List<PipelineStatus> round(Map<String, String> refused) {
+    Map<String, ConnectorInfo> connectors = new TreeMap<>();
+    herder.connectors().forEach(name -> connectors.computeIfAbsent(name, herder::connectorInfo));
+    watches.keySet().removeIf(origin -> !connectors.containsKey(origin.pipeline()));
+    troubles.retain(connectors.keySet());
+    Map<String, Long> letters =
+        count(
+            connectors.values().stream()
+                .map(Supervisor::deadLetterTopic)
+                .filter(topic -> !topic.isEmpty())
+                .collect(Collectors.toSet()));
+    Map<String, PipelineStatus> all = new TreeMap<>();
+    connectors.forEach((name, connector) -> all.put(name, status(connector, letters)));
+    refused.forEach((name, fault) -> {
+      PipelineStatus status =
+          all.getOrDefault(name, new PipelineStatus(name, "", "", List.of(), "", 0, "", List.of()));
+      Part file =
+          new Part(
+              "file",
+              worker.id(),
+              PipelineStatus.State.REFUSED,
+              0,
+              0,
+              fault + (all.containsKey(name) ? " (it runs on as it was)" : ""));
+      all.put(name, status.with(Stream.concat(status.parts().stream(), Stream.of(file)).toList()));
+    });
+    return List.copyOf(all.values());
+  }
+
+  private PipelineStatus status(ConnectorInfo connector, Map<String, Long> letters) {
+    String name = connector.name();
+    List<Part> parts = new ArrayList<>();
+    StatusBackingStore store = herder.statusBackingStore();
+    Optional.ofNullable(store.get(name))
+        .ifPresent(status -> parts.add(part(new Origin(name, Origin.CONNECTOR), status)));
+    for (ConnectorTaskId task : connector.tasks()) {
+      Optional.ofNullable(store.get(task))
+          .ifPresent(status -> parts.add(part(new Origin(name, task.task()), status)));
+    }
+    List<String> topics =
+        herder.connectorActiveTopics(name).topics().stream().sorted().limit(TOPICS_MAX).toList();
+    return new PipelineStatus(
+        name,
+        connector.type().toString(),
+        KnownConnector.simpleName(connector.config().getOrDefault(Pipeline.CONNECTOR, "")),
+        topics,
+        deadLetterTopic(connector),
+        letters.getOrDefault(deadLetterTopic(connector), 0L),
+        remark(connector, topics),
+        parts);
+  }
+
+  private static String remark(ConnectorInfo connector, List<String> topics) {
+    Map<String, String> settings = connector.config();
+    if (!ConnectorSettings.isAsApplied(settings)) {
+      return "made or changed by REST: 'bin/milena connect apply FILE --dry-run' shows how it"
+                 + " differs from a file";
+    }
+    return topics.isEmpty() && connector.type() == ConnectorType.SINK
+        ? "no record has come from %s yet"
+            .formatted(settings.getOrDefault("topics", settings.get("topics.regex")))
+        : "";
+  }
+
+  private Part part(Origin origin, AbstractStatus<?> status) {
+    if (!status.workerId().equals(worker.id())) {
+      watches.remove(origin);
+      return PartWatch.plain(origin, status);
+    }
+    long nowMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
+    return watches
+        .computeIfAbsent(origin, _ -> new PartWatch(herder, troubles, origin, nowMs))
+        .look(status, nowMs);
+  }
+
+  private static String deadLetterTopic(ConnectorInfo connector) {
+    return Objects.toString(connector.config().get(ConnectorSettings.DEAD_LETTERS), "");
+  }
+
+  /**
+   * Connect makes these topics with one partition. One that cannot be asked now counts as empty.
+   */
+  private Map<String, Long> count(Set<String> topics) {
+    Map<String, CompletableFuture<Long>> asked = new HashMap<>();
+    for (String topic : topics) {
+      asked.put(
+          topic,
+          offset(topic, OffsetSpec.latest())
+              .thenCombine(
+                  offset(topic, OffsetSpec.earliest()), (end, start) -> Math.max(0, end - start))
+              .exceptionally(_ -> 0L));
+    }
+    return asked.entrySet().stream()
+        .collect(Collectors.toMap(Map.Entry::getKey, each -> each.getValue().join()));
+  }
+
+  private CompletableFuture<Long> offset(String topic, OffsetSpec which) {
+    TopicPartition partition = new TopicPartition(topic, 0);
+    return worker
+        .admin()
+        .listOffsets(Map.of(partition, which), new ListOffsetsOptions().timeoutMs(COUNT_WAIT_MS))
+        .partitionResult(partition)
+        .toCompletionStage()
+        .thenApply(ListOffsetsResult.ListOffsetsResultInfo::offset)
+        .toCompletableFuture();
+  }
+}

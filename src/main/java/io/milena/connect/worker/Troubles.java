@@ -1,0 +1,101 @@
+package io.milena.connect.worker;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.classic.spi.ThrowableProxy;
+import ch.qos.logback.core.UnsynchronizedAppenderBase;
+import io.milena.connect.worker.WorkerLogs.Origin;
+import io.milena.pipeline.Causes;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.apache.kafka.common.utils.Utils;
+import org.apache.kafka.connect.runtime.errors.LogReporter;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * What Connect tells only its log: at which record a task has failed, and why one that counts as
+ * running tries the same again and again.
+ */
+final class Troubles extends UnsynchronizedAppenderBase<ILoggingEvent> {
+
+  private static final Logger LOG = LoggerFactory.getLogger(Troubles.class);
+  private static final Pattern OF_SINK =
+      Pattern.compile("consumed record is \\{topic='([^']*)', partition=(\\d+), offset=(\\d+)");
+  private static final Pattern OF_SOURCE =
+      Pattern.compile(
+          "sourceOffset=(.*?)\\} ConnectRecord\\{topic='([^']*)', kafkaPartition=\\w+, key=(.*?),"
+              + " keySchema=",
+          Pattern.DOTALL);
+
+  /** Longer than the pauses of connectors that retry by themselves: Debezium's are 10 s. */
+  private static final Duration RECENT = Duration.ofSeconds(20);
+
+  private record Trouble(String cause, long atNanos) {}
+
+  private final Map<Origin, String> records = new ConcurrentHashMap<>();
+  private final Map<Origin, Trouble> troubles = new ConcurrentHashMap<>();
+
+  @Override
+  protected void append(ILoggingEvent event) {
+    if (!event.getLevel().isGreaterOrEqual(Level.WARN)
+        || !(event.getThrowableProxy() instanceof ThrowableProxy thrown)) {
+      return;
+    }
+    Origin origin = Origin.ofThisThread();
+    String trace = Utils.stackTrace(thrown.getThrowable());
+    if (event.getLoggerName().equals(LogReporter.class.getName())) {
+      String record = record(event.getFormattedMessage());
+      records.put(origin, record);
+      LOG.warn("Failed at {}: {}", record.isEmpty() ? "a record" : record, Causes.sentence(trace));
+    } else if (Causes.isPassing(trace)) {
+      troubles.put(origin, new Trouble(Causes.sentence(trace), System.nanoTime()));
+    }
+  }
+
+  private static String record(String message) {
+    Matcher sink = OF_SINK.matcher(message);
+    if (sink.find()) {
+      return "offset %s of %s-%s".formatted(sink.group(3), sink.group(1), sink.group(2));
+    }
+    Matcher source = OF_SOURCE.matcher(message);
+    if (!source.find()) {
+      return "";
+    }
+    // The offsets of a snapshot, and the addresses that stand for bytes, differ from run to run.
+    String which =
+        source.group(3).equals("null")
+            ? "from " + source.group(1)
+            : "with key "
+                + source.group(3).replaceAll("\\[B@\\w+|java\\.nio\\.\\w+\\[.*?]", "(bytes)");
+    return "the record for %s %s".formatted(source.group(2), Causes.shortened(which, 200));
+  }
+
+  /** The last one that a converter, a transform or the sink has refused; empty if none. */
+  String lastRecord(Origin origin) {
+    return records.getOrDefault(origin, "");
+  }
+
+  /** Why it got nowhere of late. */
+  Optional<String> recent(Origin origin) {
+    return Optional.ofNullable(troubles.get(origin))
+        .filter(trouble -> System.nanoTime() - trouble.atNanos < RECENT.toNanos())
+        .map(Trouble::cause);
+  }
+
+  /** It moves records again. */
+  void over(Origin origin) {
+    troubles.remove(origin);
+  }
+
+  /** Forgets all but those of these pipelines. */
+  void retain(Collection<String> pipelines) {
+    records.keySet().removeIf(origin -> !pipelines.contains(origin.pipeline()));
+    troubles.keySet().removeIf(origin -> !pipelines.contains(origin.pipeline()));
+  }
+}

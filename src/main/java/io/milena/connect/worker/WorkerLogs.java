@@ -1,0 +1,146 @@
+package io.milena.connect.worker;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.encoder.PatternLayoutEncoder;
+import ch.qos.logback.classic.sift.SiftingAppender;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.Appender;
+import ch.qos.logback.core.Context;
+import ch.qos.logback.core.rolling.FixedWindowRollingPolicy;
+import ch.qos.logback.core.rolling.RollingFileAppender;
+import ch.qos.logback.core.rolling.SizeBasedTriggeringPolicy;
+import ch.qos.logback.core.sift.AbstractDiscriminator;
+import ch.qos.logback.core.spi.ContextAware;
+import ch.qos.logback.core.spi.LifeCycle;
+import ch.qos.logback.core.util.FileSize;
+import io.milena.pipeline.WorkerDirectory;
+import java.nio.file.Path;
+import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.NetworkClient;
+import org.apache.kafka.clients.admin.internals.PartitionLeaderStrategy;
+import org.apache.kafka.connect.runtime.errors.LogReporter;
+import org.apache.kafka.connect.util.LoggingContext;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.MDC;
+
+/** A log for each pipeline, and one for the rest. Each is kept to 30 MB. */
+final class WorkerLogs {
+
+  private static final String CONTEXT = "connector.context";
+  private static final FileSize FILE_SIZE = FileSize.valueOf("10MB");
+  private static final int OLD_FILES = 2;
+
+  /** Connect marks its own threads; those that a task starts, as Debezium's do, inherit by this. */
+  private static final ThreadLocal<String> INHERITED =
+      new InheritableThreadLocal<>() {
+        @Override
+        protected String initialValue() {
+          return "";
+        }
+
+        @Override
+        protected String childValue(String parent) {
+          return Thread.currentThread().getName().matches("(task-thread|dry-run)-.*")
+              ? Objects.toString(MDC.get(CONTEXT), "")
+              : parent;
+        }
+      };
+
+  /**
+   * Whom a thread works for.
+   *
+   * @param pipeline empty for the worker itself
+   * @param task its number; {@link #CONNECTOR} for the connector
+   */
+  record Origin(String pipeline, int task) {
+
+    static final int CONNECTOR = -1;
+
+    /** KIP-449: {@code [orders|task-0] }, {@code [orders|worker] }. */
+    private static final Pattern FORM = Pattern.compile("\\[([^|]+)\\|(?:task-(\\d+))?");
+
+    static Origin ofThisThread() {
+      Matcher context = FORM.matcher(Objects.toString(MDC.get(CONTEXT), INHERITED.get()));
+      return context.lookingAt()
+          ? new Origin(
+              context.group(1),
+              context.group(2) == null ? CONNECTOR : Integer.parseInt(context.group(2)))
+          : new Origin("", CONNECTOR);
+    }
+  }
+
+  private WorkerLogs() {}
+
+  /** Sets them up, with {@code troubles} reading along. */
+  static void open(WorkerDirectory directory, Troubles troubles, boolean isDebug) {
+    INHERITED.set("");
+    LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
+    context.reset();
+    SiftingAppender files = new SiftingAppender();
+    files.setDiscriminator(started(new ByPipeline(), context));
+    files.setAppenderFactory((_, pipeline) -> file(context, directory.log(pipeline)));
+    var root = context.getLogger(Logger.ROOT_LOGGER_NAME);
+    root.setLevel(Level.INFO);
+    root.addAppender(started(files, context));
+    root.addAppender(started(troubles, context));
+    // It would write whole records into the log: Troubles tells where they are.
+    var records = context.getLogger(LogReporter.class);
+    records.setAdditive(false);
+    records.addAppender(troubles);
+    if (!isDebug) {
+      Stream.of("org.apache.kafka", "org.eclipse.jetty", "org.hibernate", "com.mchange")
+          .forEach(name -> context.getLogger(name).setLevel(Level.WARN));
+      // A line a second while a topic is not there yet, and hundreds while a node is away.
+      context.getLogger(NetworkClient.class).setLevel(Level.ERROR);
+      context.getLogger(PartitionLeaderStrategy.class).setLevel(Level.OFF);
+      java.util.logging.Logger.getLogger("").setLevel(java.util.logging.Level.SEVERE);
+    }
+  }
+
+  /** Has what this thread logs go to a pipeline's log, until it is closed. */
+  static LoggingContext of(String pipeline) {
+    return LoggingContext.forConnector(pipeline);
+  }
+
+  private static Appender<ILoggingEvent> file(Context context, Path path) {
+    RollingFileAppender<ILoggingEvent> file = new RollingFileAppender<>();
+    file.setName(path.toString());
+    file.setFile(path.toString());
+    PatternLayoutEncoder encoder = new PatternLayoutEncoder();
+    encoder.setPattern("%d{yyyy-MM-dd HH:mm:ss.SSS} %-5level %logger{0}: %msg%n%ex{8}");
+    file.setEncoder(started(encoder, context));
+    FixedWindowRollingPolicy rolling = new FixedWindowRollingPolicy();
+    rolling.setParent(file);
+    rolling.setFileNamePattern(path + ".%i");
+    rolling.setMaxIndex(OLD_FILES);
+    file.setRollingPolicy(started(rolling, context));
+    SizeBasedTriggeringPolicy<ILoggingEvent> size = new SizeBasedTriggeringPolicy<>();
+    size.setMaxFileSize(FILE_SIZE);
+    file.setTriggeringPolicy(started(size, context));
+    return started(file, context);
+  }
+
+  private static <T extends ContextAware & LifeCycle> T started(T part, Context context) {
+    part.setContext(context);
+    part.start();
+    return part;
+  }
+
+  private static final class ByPipeline extends AbstractDiscriminator<ILoggingEvent> {
+
+    @Override
+    public String getDiscriminatingValue(ILoggingEvent event) {
+      return Origin.ofThisThread().pipeline();
+    }
+
+    @Override
+    public String getKey() {
+      return "pipeline";
+    }
+  }
+}

@@ -1,0 +1,145 @@
+package io.milena.connect.worker;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.milena.connect.dryrun.Workplace;
+import io.milena.pipeline.Causes;
+import io.milena.pipeline.WorkerDirectory;
+import io.milena.pipeline.WorkerGroup;
+import io.milena.pipeline.message.Overview;
+import io.milena.pipeline.message.PipelineStatus;
+import io.milena.pipeline.message.WorkerReport;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ExecutionException;
+import java.util.stream.Collectors;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.common.config.ConfigException;
+import org.apache.kafka.connect.cli.ConnectDistributed;
+import org.apache.kafka.connect.cli.ConnectStandalone;
+import org.apache.kafka.connect.runtime.Connect;
+import org.apache.kafka.connect.runtime.WorkerConfig;
+import org.apache.kafka.connect.runtime.distributed.DistributedConfig;
+import org.apache.kafka.connect.runtime.standalone.StandaloneConfig;
+import org.apache.kafka.connect.runtime.standalone.StandaloneHerder;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A worker. Its one argument is its directory, where {@code connect start} has left the settings.
+ */
+public final class WorkerMain {
+
+  private static final Logger LOG = LoggerFactory.getLogger(WorkerMain.class);
+  private static final Duration READY_PAUSE = Duration.ofMillis(20);
+  private static final int EXIT_FAILURE = 1;
+  private static final int EXIT_USAGE = 2;
+
+  /** Never closed: its lock tells that this process is there, for as long as it is. */
+  private static @Nullable FileChannel pid;
+
+  private WorkerMain() {}
+
+  public static void main(String[] arguments) {
+    WorkerDirectory directory = new WorkerDirectory(Path.of(arguments[0]));
+    Troubles troubles = new Troubles();
+    WorkerLogs.open(directory, troubles, Boolean.getBoolean("milena.debug"));
+    try {
+      occupy(directory);
+      run(directory, troubles);
+    } catch (IOException | ExecutionException | InterruptedException | RuntimeException failure) {
+      LOG.error("The worker cannot start", failure);
+      String cause = Causes.sentence(failure);
+      System.err.println(
+          "milena: the worker cannot start: "
+              + cause
+              + (cause.contains("already in use") ? ": name another port with --listen" : ""));
+      System.exit(failure instanceof ConfigException ? EXIT_USAGE : EXIT_FAILURE);
+    }
+  }
+
+  private static void occupy(WorkerDirectory directory) throws IOException {
+    pid = FileChannel.open(directory.pid(), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+    if (pid.tryLock() == null) {
+      throw new IOException("another runs on " + directory.path());
+    }
+    pid.truncate(0).write(UTF_8.encode(ProcessHandle.current().pid() + "\n"));
+  }
+
+  private static void run(WorkerDirectory directory, Troubles troubles)
+      throws IOException, ExecutionException, InterruptedException {
+    Map<String, String> given =
+        WorkerSettings.of(WorkerDirectory.read(directory.settings()), directory);
+    boolean isStandalone = WorkerSettings.isStandalone(given);
+    WorkerGroup group = WorkerSettings.group(given);
+    Map<String, Object> client = WorkerSettings.client(WorkerSettings.resolved(given));
+    Admin admin = Admin.create(client);
+    WorkerTopics topics = new WorkerTopics(group, admin, client);
+    refuseMixing(topics.join(), given);
+
+    Connect<?> connect =
+        (isStandalone ? new ConnectStandalone() : new ConnectDistributed()).startConnect(given);
+    if (connect.herder() instanceof StandaloneHerder alone) {
+      alone.ready();
+    }
+    while (!connect.herder().isReady()) {
+      Thread.sleep(READY_PAUSE);
+    }
+    WorkerConfig settings =
+        isStandalone ? new StandaloneConfig(given) : new DistributedConfig(given);
+    Workplace worker =
+        new Workplace(
+            connect.herder(), settings, group, admin, client, WorkerSettings.login(given));
+    URI address = connect.rest().advertisedUrl();
+    List<PipelineStatus> pipelines =
+        new Duties(worker, topics, new Operations(worker, new OwnRest(settings, address)), troubles)
+            .begin();
+    LOG.info("Worker {} of group {} is ready", worker.id(), group.name());
+    String banner = banner(directory, address, pipelines);
+    System.out.print(banner);
+    Files.writeString(directory.ready(), banner);
+    connect.awaitStop();
+  }
+
+  private static void refuseMixing(Overview others, Map<String, String> settings) {
+    for (WorkerReport other : others.workers()) {
+      boolean isFormerSelf = settings.getOrDefault("listeners", "").endsWith("//" + other.worker());
+      if (!isFormerSelf && (other.standalone() || WorkerSettings.isStandalone(settings))) {
+        throw new ConfigException(
+            "a standalone worker is a group of its own, and worker %s is in this one: name another with --group"
+                .formatted(other.worker()));
+      }
+    }
+  }
+
+  private static String banner(
+      WorkerDirectory directory, URI address, List<PipelineStatus> pipelines) {
+    String names = pipelines.stream().map(PipelineStatus::name).collect(Collectors.joining(", "));
+    String refusals =
+        pipelines.stream()
+            .filter(each -> each.state() == PipelineStatus.State.REFUSED)
+            .map(each -> "Not applied: " + each.cause() + "\n")
+            .collect(Collectors.joining());
+    return """
+    Connect worker is ready (pid %d)
+      REST       %s
+      data       %s
+      pipelines  %s
+    %s'bin/milena connect status' shows how they are, 'connect stop' stops the worker.
+    """
+        .formatted(
+            ProcessHandle.current().pid(),
+            address,
+            directory.path(),
+            names.isEmpty() ? "none yet: 'bin/milena connect apply FILE'" : names,
+            refusals);
+  }
+}

@@ -1,0 +1,150 @@
+package io.milena.connect.worker;
+
+import io.milena.pipeline.Pipeline;
+import io.milena.pipeline.WorkerDirectory;
+import io.milena.pipeline.WorkerGroup;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.kafka.common.config.AbstractConfig;
+import org.apache.kafka.common.config.ConfigDef;
+import org.apache.kafka.common.config.ConfigException;
+import org.apache.kafka.common.config.provider.EnvVarConfigProvider;
+import org.apache.kafka.common.config.provider.FileConfigProvider;
+import org.apache.kafka.connect.json.JsonConverter;
+
+/** A worker's settings: what it was given, over defaults with which it works on any cluster. */
+final class WorkerSettings {
+
+  private static final String JSON = JsonConverter.class.getName();
+
+  private WorkerSettings() {}
+
+  /**
+   * All of them.
+   *
+   * @throws ConfigException if the REST port would be a way around the cluster's logins
+   */
+  static Map<String, String> of(Map<String, String> given, WorkerDirectory directory) {
+    Map<String, String> all = new TreeMap<>();
+    all.put("listeners", "http://127.0.0.1:8083");
+    all.put("plugin.discovery", "service_load");
+    all.put("offset.flush.interval.ms", "5000");
+    for (String converter : List.of("key.converter", "value.converter")) {
+      all.put(converter, JSON);
+      all.put(converter + ".replace.null.with.default", "false");
+    }
+    addGroup(all, group(given));
+
+    addClients(all, given);
+    all.putAll(given);
+    all.merge("config.providers", "env,file,worker", WorkerSettings::union);
+    all.merge("rest.extension.classes", RestGuard.class.getName(), WorkerSettings::union);
+    if (isStandalone(given)) {
+      all.remove("exactly.once.source.support");
+      all.putIfAbsent(
+          "offset.storage.file.filename", directory.path().resolve("offsets").toString());
+    }
+    requireGuarded(resolved(all));
+    return all;
+  }
+
+  private static void addGroup(Map<String, String> all, WorkerGroup group) {
+    all.put("group.id", group.name());
+    all.putAll(group.storage());
+    Stream.of("config", "offset", "status")
+        .forEach(store -> all.put(store + ".storage.replication.factor", "-1"));
+    all.put("offset.storage.partitions", "3");
+    all.put("status.storage.partitions", "1");
+    all.put("exactly.once.source.support", "enabled");
+    // With the 10 s until a worker is missed, its tasks go on elsewhere after 20 s.
+    all.put("scheduled.rebalance.max.delay.ms", "10000");
+    all.put("consumer.session.timeout.ms", "10000");
+  }
+
+  private static void addClients(Map<String, String> all, Map<String, String> given) {
+    all.put("consumer.isolation.level", "read_committed");
+    all.put("consumer.allow.auto.create.topics", "false");
+    // How soon a sink with topics.regex sees a new topic.
+    all.put("consumer.metadata.max.age.ms", "5000");
+    all.put("producer.batch.size", "131072");
+    // Schemas in each record are the same text again and again.
+    all.put("producer.compression.type", "lz4");
+    all.put("config.providers.env.class", EnvVarConfigProvider.class.getName());
+    all.put("config.providers.file.class", FileConfigProvider.class.getName());
+    all.put("config.providers.worker.class", WorkerConfigProvider.class.getName());
+    for (String setting : login(given)) {
+      Stream.of("producer.", "consumer.", "admin.")
+          .forEach(client -> all.put(client + setting, given.get(setting)));
+    }
+    client(given)
+        .forEach((setting, value) ->
+            all.put("config.providers.worker.param." + setting, value.toString()));
+  }
+
+  private static void requireGuarded(Map<String, String> all) {
+    boolean isSecured =
+        !all.getOrDefault("security.protocol", "PLAINTEXT").equalsIgnoreCase("PLAINTEXT");
+    boolean isLocal =
+        Stream.of("listeners", "admin.listeners")
+            .flatMap(setting -> Pipeline.items(all, setting).stream())
+            .allMatch(listener -> RestGuard.isLoopback(listener.replaceFirst(".*://", "")));
+    // A variable that is not set stays as it is written.
+    boolean hasPassword = !all.getOrDefault(WorkerDirectory.REST_PASSWORD, "").matches("|\\$\\{.*");
+    if (!hasPassword && (isSecured || !isLocal)) {
+      throw new ConfigException(
+          "who reaches a worker's REST port has its rights and its secrets, so %s it takes a password: set %s in the file of --config, the same for all workers"
+              .formatted(
+                  isSecured ? "in a secured cluster" : "beyond the loopback",
+                  WorkerDirectory.REST_PASSWORD));
+    }
+    if (hasPassword
+        && !all.getOrDefault("connect.protocol", "sessioned").equalsIgnoreCase("sessioned")) {
+      throw new ConfigException(
+          "leave connect.protocol out: only with 'sessioned' do workers sign what they ask of each"
+              + " other");
+    }
+  }
+
+  /** With the values of {@code ${env:...}} and {@code ${file:...}}, before plugins are loaded. */
+  static Map<String, String> resolved(Map<String, String> settings) {
+    Map<String, String> all = new HashMap<>(settings);
+    all.put("config.providers", "env,file");
+    return new AbstractConfig(new ConfigDef(), all, false).originalsStrings();
+  }
+
+  static WorkerGroup group(Map<String, String> settings) {
+    return new WorkerGroup(settings.getOrDefault("group.id", WorkerGroup.DEFAULT));
+  }
+
+  static boolean isStandalone(Map<String, String> settings) {
+    return Boolean.parseBoolean(settings.get(WorkerDirectory.STANDALONE));
+  }
+
+  /** The names of those by which clients log in. */
+  static Set<String> login(Map<String, String> settings) {
+    return settings.keySet().stream()
+        .filter(setting -> setting.matches("(security|sasl|ssl)\\..*"))
+        .collect(Collectors.toSet());
+  }
+
+  /** Those that a client needs. */
+  static Map<String, Object> client(Map<String, String> settings) {
+    Map<String, Object> client = new HashMap<>(settings);
+    client.keySet().retainAll(login(settings));
+    client.put("bootstrap.servers", settings.getOrDefault("bootstrap.servers", ""));
+    return client;
+  }
+
+  private static String union(String some, String others) {
+    return Stream.of((some + "," + others).split(","))
+        .map(String::strip)
+        .filter(each -> !each.isEmpty())
+        .distinct()
+        .collect(Collectors.joining(","));
+  }
+}

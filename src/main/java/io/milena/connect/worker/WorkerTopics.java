@@ -1,0 +1,130 @@
+package io.milena.connect.worker;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.milena.pipeline.Causes;
+import io.milena.pipeline.WorkerGroup;
+import io.milena.pipeline.message.Messages;
+import io.milena.pipeline.message.Overview;
+import io.milena.pipeline.message.WorkerAnswer;
+import io.milena.pipeline.message.WorkerReport;
+import io.milena.pipeline.message.WorkerRequest;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerConfig;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.KafkaFuture;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.TopicExistsException;
+import org.apache.kafka.common.serialization.ByteArrayDeserializer;
+import org.apache.kafka.common.serialization.ByteArraySerializer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** A worker's end of the two topics by which it reports and is asked. */
+final class WorkerTopics {
+
+  private static final Logger LOG = LoggerFactory.getLogger(WorkerTopics.class);
+  private static final String KEPT_MS = Long.toString(Duration.ofMinutes(10).toMillis());
+  private static final String MESSAGE_BYTES_MAX = Integer.toString(8 << 20);
+
+  private final WorkerGroup group;
+  private final KafkaProducer<byte[], byte[]> producer;
+  private final KafkaConsumer<byte[], byte[]> consumer;
+
+  /** Makes the topics if need be. */
+  WorkerTopics(WorkerGroup group, Admin admin, Map<String, Object> client)
+      throws InterruptedException, ExecutionException {
+    this.group = group;
+    Map<String, String> shortLived =
+        Map.of(
+            "retention.ms",
+            KEPT_MS,
+            "segment.ms",
+            KEPT_MS,
+            "cleanup.policy",
+            "delete",
+            "message.timestamp.type",
+            "LogAppendTime",
+            "max.message.bytes",
+            MESSAGE_BYTES_MAX);
+    List<NewTopic> topics =
+        Stream.of(group.reports(), group.requests())
+            .map(each ->
+                new NewTopic(each.topic(), Optional.of(1), Optional.empty()).configs(shortLived))
+            .toList();
+    for (KafkaFuture<Void> made : admin.createTopics(topics).values().values()) {
+      try {
+        made.get();
+      } catch (ExecutionException failure) {
+        if (!(failure.getCause() instanceof TopicExistsException)) {
+          throw failure;
+        }
+      }
+    }
+    Map<String, Object> settings = new HashMap<>(client);
+    settings.put(ProducerConfig.MAX_REQUEST_SIZE_CONFIG, MESSAGE_BYTES_MAX);
+    settings.put(ProducerConfig.MAX_BLOCK_MS_CONFIG, WorkerReport.LIFETIME.toMillis());
+    settings.put(ConsumerConfig.ALLOW_AUTO_CREATE_TOPICS_CONFIG, false);
+    producer = new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer());
+    consumer =
+        new KafkaConsumer<>(settings, new ByteArrayDeserializer(), new ByteArrayDeserializer());
+  }
+
+  /** The workers that are there already. Requests are heard from now on. */
+  Overview join() {
+    Overview others = Overview.read(consumer, group);
+    consumer.assign(List.of(group.requests()));
+    consumer.endOffsets(consumer.assignment()).forEach(consumer::seek);
+    return others;
+  }
+
+  /** Waits a while for requests to a worker; for one thread. */
+  List<WorkerRequest> requestsTo(String worker) {
+    List<WorkerRequest> requests = new ArrayList<>();
+    for (ConsumerRecord<byte[], byte[]> record : consumer.poll(Duration.ofMinutes(1))) {
+      if (Arrays.equals(record.key(), worker.getBytes(UTF_8))
+          && System.currentTimeMillis() - record.timestamp() < WorkerRequest.PATIENCE.toMillis()) {
+        Messages.read(record.value(), WorkerRequest.class).ifPresent(requests::add);
+      }
+    }
+    return requests;
+  }
+
+  void report(WorkerReport report) {
+    send(group.reports(), report.worker(), report);
+  }
+
+  void answer(WorkerRequest request, WorkerAnswer answer) {
+    send(group.requests(), request.id(), answer);
+  }
+
+  private void send(TopicPartition to, String key, Object message) {
+    producer.send(
+        new ProducerRecord<>(
+            to.topic(), to.partition(), key.getBytes(UTF_8), Messages.bytes(message)),
+        (_, failure) -> {
+          if (failure != null) {
+            LOG.warn("Cannot write to {}: {}", to.topic(), Causes.sentence(failure));
+          }
+        });
+  }
+
+  /** Sends what is left, if the cluster takes it soon. */
+  void close() {
+    producer.close(WorkerReport.INTERVAL);
+  }
+}

@@ -1,0 +1,104 @@
+package io.milena.pipeline;
+
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.apache.kafka.common.utils.Utils;
+
+/** Makes one sentence of a stack trace, with the remedy where one is known. */
+public final class Causes {
+
+  private static final int LENGTH_MAX = 400;
+  private static final String CAUSED_BY = "Caused by: ";
+
+  private static final Pattern PASSING =
+      Pattern.compile(
+          "java\\.net\\.|Retriable|Timeout|SQLTransient|SQLRecoverable|Connection\\w*Exception|Communications|EOFException|ClosedChannel|(?i:deadlock|timed"
+              + " out|connection (is |was )?(refused|reset|closed)|terminating connection)");
+
+  private record Remedy(Pattern sign, String text) {
+    Remedy(String sign, String text) {
+      this(Pattern.compile(sign), text);
+    }
+  }
+
+  private static final List<Remedy> REMEDIES =
+      List.of(
+          new Remedy(
+              "requires \"schema\" and \"payload\"",
+              "The records are JSON without schemas: set value.converter = JsonConverter and"
+                  + " value.converter.schemas.enable = false (for keys: key.converter)"),
+          new Remedy(
+              "cannot have null schema",
+              "This sink needs records with keys and schemas: let the source write them, and leave"
+                  + " schemas.enable on at both ends"),
+          new Remedy(
+              "no longer available on the server|Could not find first log file",
+              "The database has dropped the log that was to be read next: 'bin/milena connect"
+                  + " reset' copies everything anew"),
+          new Remedy(
+              "history topic.* missing",
+              "Set snapshot.mode = recovery if no table has changed since, or copy everything anew"
+                  + " by 'bin/milena connect reset'"),
+          new Remedy(
+              "wal_level", "In PostgreSQL: ALTER SYSTEM SET wal_level = logical, and restart it"),
+          new Remedy(
+              "(Topic|Group|TransactionalId|Cluster)AuthorizationException",
+              "'bin/milena connect grant FILE' gives the worker the rights for a pipeline"));
+
+  private Causes() {}
+
+  /** Of a failure at hand. */
+  public static String sentence(Throwable failure) {
+    return sentence(Utils.stackTrace(failure));
+  }
+
+  /** The innermost cause that says something, of a trace as Java prints it or of a bare message. */
+  public static String sentence(String trace) {
+    List<String> causes = causes(trace);
+    String innermost =
+        causes.reversed().stream()
+            .map(cause ->
+                cause.replaceFirst("^((\\w+\\.)+[\\w$]*(Exception|Error)(: |$))+", "").strip())
+            .filter(message -> !message.isEmpty() && !message.equals("null"))
+            .findFirst()
+            .orElse(causes.getLast());
+    if (causes
+        .getLast()
+        .matches(
+            "[\\w.]+\\.(UnknownHost|NoSuchFile|AccessDenied|ClassNotFound|NoClassDefFound)\\w+:"
+                + " .*")) {
+      innermost = causes.getLast().replaceFirst("^(\\w+\\.)+", ""); // Their message is a bare name.
+    }
+    String said = shortened(innermost.replaceFirst("\\.$", ""), LENGTH_MAX);
+    String all = String.join("\n", causes);
+    return REMEDIES.stream()
+        .filter(remedy -> remedy.sign.matcher(all).find())
+        .findFirst()
+        .map(remedy -> said + ". " + remedy.text)
+        .orElse(said);
+  }
+
+  /** Whether a trace tells of a connection or of time: then no record is to blame. */
+  public static boolean isPassing(String trace) {
+    // The message of a DataException may quote the record.
+    return causes(trace).stream()
+        .filter(cause -> !cause.matches("[\\w.]+\\.(Data|JsonParse)Exception: .*"))
+        .anyMatch(cause -> PASSING.matcher(cause).find());
+  }
+
+  /** A text, cut off after so many characters. */
+  public static String shortened(String text, int lengthMax) {
+    return text.length() <= lengthMax ? text : text.substring(0, lengthMax) + " ...";
+  }
+
+  private static List<String> causes(String trace) {
+    return Stream.concat(
+            Stream.of(trace.lines().findFirst().orElse("")),
+            trace
+                .lines()
+                .filter(line -> line.startsWith(CAUSED_BY))
+                .map(line -> line.substring(CAUSED_BY.length())))
+        .toList();
+  }
+}

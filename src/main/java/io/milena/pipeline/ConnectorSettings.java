@@ -1,0 +1,129 @@
+package io.milena.pipeline;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import java.util.zip.CRC32C;
+
+/** What Connect is given for a pipeline: its own settings, over what a file need not say. */
+public final class ConnectorSettings {
+
+  /** The directory that a connector's file was in: when it is gone there, so is the connector. */
+  public static final String DIRECTORY = "milena.directory";
+
+  /** Where a sink puts what it cannot deliver. */
+  public static final String DEAD_LETTERS = "errors.deadletterqueue.topic.name";
+
+  /** Where Debezium keeps what tables looked like. */
+  public static final String HISTORY_TOPIC = "schema.history.internal.kafka.topic";
+
+  private static final String HISTORY = "schema.history.internal";
+  private static final String CHECKSUM = "milena.checksum";
+  private static final Pattern DEBEZIUM =
+      Pattern.compile(
+          "(?:io\\.debezium\\..*\\.)?(MySql|MariaDb|Postgres|SqlServer|Oracle)(?:Connector)?");
+  private static final Set<String> WITH_BINLOG = Set.of("MySql", "MariaDb");
+  private static final Set<String> WITH_HISTORY = Set.of("MySql", "MariaDb", "SqlServer", "Oracle");
+
+  private ConnectorSettings() {}
+
+  /**
+   * All settings of a pipeline's connector.
+   *
+   * @param login names of the worker's settings by which it logs in to the cluster
+   */
+  public static Map<String, String> of(Pipeline pipeline, Set<String> login) {
+    Map<String, String> own = pipeline.settings();
+    Map<String, String> all = new TreeMap<>();
+    all.put("errors.retry.timeout", "600000");
+    // By these the worker learns which record it was; it logs no values.
+    all.put("errors.log.enable", "true");
+    all.put("errors.log.include.messages", "true");
+    // Not without tolerance: Connect would add the same letter each time that the task fails.
+    if (pipeline.readsTopics() && "all".equalsIgnoreCase(own.get("errors.tolerance"))) {
+      all.put(DEAD_LETTERS, pipeline.name() + "-errors");
+      all.put("errors.deadletterqueue.topic.replication.factor", "-1");
+      all.put("errors.deadletterqueue.context.headers.enable", "true");
+    }
+    if (!pipeline.readsTopics()) {
+      all.put("topic.creation.default.partitions", "-1");
+      all.put("topic.creation.default.replication.factor", "-1");
+    }
+    Matcher debezium = DEBEZIUM.matcher(own.getOrDefault(Pipeline.CONNECTOR, ""));
+    if (debezium.matches()) {
+      addForDebezium(all, debezium.group(1), pipeline, login);
+    }
+    all.putAll(own);
+    all.put("name", pipeline.name());
+    all.put(DIRECTORY, pipeline.file().directory());
+    all.put(CHECKSUM, checksum(all));
+    return all;
+  }
+
+  private static void addForDebezium(
+      Map<String, String> all, String database, Pipeline pipeline, Set<String> login) {
+    all.put("poll.interval.ms", "50");
+    if (database.equals("Postgres")) {
+      String own = pipeline.name().toLowerCase(Locale.ROOT).replaceAll("\\W", "_");
+      all.put("plugin.name", "pgoutput");
+      all.put("slot.name", "milena_" + own);
+      all.put("publication.name", "milena_" + own);
+      // One for all tables would take a superuser.
+      all.put("publication.autocreate.mode", "filtered");
+    }
+    if (WITH_BINLOG.contains(database)) {
+      all.put(
+          "database.server.id",
+          Integer.toString(100_000 + Math.floorMod(pipeline.name().hashCode(), 1_000_000_000)));
+    }
+    if (WITH_HISTORY.contains(database)
+        && pipeline.settings().getOrDefault(HISTORY, "Kafka").contains("Kafka")
+        && !pipeline.settings().containsKey(HISTORY + ".kafka.bootstrap.servers")) {
+      all.put(HISTORY_TOPIC, pipeline.name() + "-schema-history");
+      all.put(HISTORY + ".kafka.bootstrap.servers", "${worker:bootstrap.servers}");
+      for (String setting : login) {
+        all.put(HISTORY + ".producer." + setting, "${worker:" + setting + "}");
+        all.put(HISTORY + ".consumer." + setting, "${worker:" + setting + "}");
+      }
+    }
+  }
+
+  /** Whether a connector is as a file made it, and not as somebody did by REST. */
+  public static boolean isAsApplied(Map<String, String> running) {
+    return checksum(running).equals(running.get(CHECKSUM));
+  }
+
+  /** A line for each setting that would change, without secrets. */
+  public static List<String> differences(Map<String, String> running, Map<String, String> wanted) {
+    return Stream.concat(running.keySet().stream(), wanted.keySet().stream())
+        .distinct()
+        .sorted()
+        .filter(setting ->
+            !setting.equals(CHECKSUM) && !Objects.equals(running.get(setting), wanted.get(setting)))
+        .map(setting ->
+            Pipeline.isSecret(setting)
+                ? setting + " changes"
+                : "%s: %s -> %s"
+                    .formatted(
+                        setting,
+                        running.getOrDefault(setting, "(not set)"),
+                        wanted.getOrDefault(setting, "(not set)")))
+        .toList();
+  }
+
+  private static String checksum(Map<String, String> settings) {
+    Map<String, String> sorted = new TreeMap<>(settings);
+    sorted.remove(CHECKSUM);
+    CRC32C sum = new CRC32C();
+    sum.update(sorted.toString().getBytes(UTF_8));
+    return Long.toHexString(sum.getValue());
+  }
+}

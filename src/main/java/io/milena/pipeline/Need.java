@@ -1,0 +1,127 @@
+package io.milena.pipeline;
+
+import static org.apache.kafka.common.acl.AclOperation.CREATE;
+import static org.apache.kafka.common.acl.AclOperation.DELETE;
+import static org.apache.kafka.common.acl.AclOperation.DESCRIBE_CONFIGS;
+import static org.apache.kafka.common.acl.AclOperation.READ;
+import static org.apache.kafka.common.acl.AclOperation.WRITE;
+import static org.apache.kafka.common.resource.ResourceType.CLUSTER;
+import static org.apache.kafka.common.resource.ResourceType.GROUP;
+import static org.apache.kafka.common.resource.ResourceType.TOPIC;
+import static org.apache.kafka.common.resource.ResourceType.TRANSACTIONAL_ID;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.resource.PatternType;
+import org.apache.kafka.common.resource.Resource;
+import org.apache.kafka.common.resource.ResourcePattern;
+import org.apache.kafka.common.resource.ResourceType;
+
+/**
+ * Rights that a worker needs: what {@code connect grant} gives and the dry run looks for.
+ *
+ * @param setting of the pipeline, from which it follows; empty if from none
+ */
+public record Need(String setting, ResourcePattern resource, List<AclOperation> operations) {
+
+  /** What all names begin with that a pattern without alternatives matches. */
+  private static final Pattern PREFIX =
+      Pattern.compile("\\^?((?:(?:[\\w-]|\\\\\\.|\\[\\.])(?![?*{]))+)[^|]*");
+
+  /** What workers need without any pipeline. */
+  public static List<Need> of(WorkerGroup group) {
+    List<Need> needs = new ArrayList<>();
+    Stream.concat(
+            group.storage().values().stream().sorted(),
+            Stream.of(group.reports().topic(), group.requests().topic()))
+        .forEach(
+            topic -> needs.add(named("", TOPIC, topic, CREATE, READ, WRITE, DESCRIBE_CONFIGS)));
+    needs.add(named("", GROUP, group.name(), READ));
+    needs.add(named("", TRANSACTIONAL_ID, "connect-cluster-" + group.name(), WRITE));
+    return needs;
+  }
+
+  /**
+   * What a pipeline needs, as far as its settings tell: not for topics that a transform chooses.
+   *
+   * @param settings as {@link ConnectorSettings} makes them
+   */
+  public static List<Need> of(WorkerGroup group, Map<String, String> settings, boolean isSink) {
+    return isSink ? ofSink(settings) : ofSource(group, settings);
+  }
+
+  private static List<Need> ofSink(Map<String, String> settings) {
+    List<Need> needs = new ArrayList<>();
+    Pipeline.items(settings, "topics")
+        .forEach(topic -> needs.add(named("topics", TOPIC, topic, READ)));
+    Matcher pattern = PREFIX.matcher(settings.getOrDefault("topics.regex", ""));
+    if (pattern.matches()) {
+      needs.add(
+          prefixed("topics.regex", TOPIC, pattern.group(1).replaceAll("[\\\\\\[\\]]", ""), READ));
+    }
+    for (String topic : Pipeline.items(settings, ConnectorSettings.DEAD_LETTERS)) {
+      needs.add(named(ConnectorSettings.DEAD_LETTERS, TOPIC, topic, CREATE, WRITE));
+    }
+    // A reset deletes the group.
+    needs.add(
+        named(
+            "",
+            GROUP,
+            settings.getOrDefault("consumer.override.group.id", "connect-" + settings.get("name")),
+            READ,
+            DELETE));
+    return needs;
+  }
+
+  private static List<Need> ofSource(WorkerGroup group, Map<String, String> settings) {
+    List<Need> needs = new ArrayList<>();
+    for (String setting : List.of("topic", "kafka.topic", "topic.prefix")) {
+      Pipeline.items(settings, setting)
+          .forEach(topic -> needs.add(named(setting, TOPIC, topic, CREATE, WRITE)));
+    }
+    for (String prefix : Pipeline.items(settings, "topic.prefix")) {
+      needs.add(prefixed("topic.prefix", TOPIC, prefix + ".", CREATE, WRITE));
+      if (settings.containsKey("heartbeat.interval.ms")) {
+        needs.add(
+            named("heartbeat.interval.ms", TOPIC, "__debezium-heartbeat." + prefix, CREATE, WRITE));
+      }
+      for (String topic : Pipeline.items(settings, ConnectorSettings.HISTORY_TOPIC)) {
+        needs.add(
+            named(
+                ConnectorSettings.HISTORY_TOPIC,
+                TOPIC,
+                topic,
+                CREATE,
+                READ,
+                WRITE,
+                DESCRIBE_CONFIGS));
+        needs.add(named("", GROUP, prefix + "-schemahistory", READ));
+        // Debezium asks a node for default.replication.factor.
+        needs.add(named("", CLUSTER, Resource.CLUSTER_NAME, DESCRIBE_CONFIGS));
+      }
+    }
+    // KIP-618: one for each task, and one by which offsets are reset.
+    String transactionalId = group.name() + "-" + settings.get("name");
+    needs.add(prefixed("", TRANSACTIONAL_ID, transactionalId + "-", WRITE));
+    needs.add(named("", TRANSACTIONAL_ID, transactionalId, WRITE));
+    return needs;
+  }
+
+  /** On the one resource of this name. */
+  public static Need named(
+      String setting, ResourceType type, String name, AclOperation... operations) {
+    return new Need(
+        setting, new ResourcePattern(type, name, PatternType.LITERAL), List.of(operations));
+  }
+
+  private static Need prefixed(
+      String setting, ResourceType type, String prefix, AclOperation... operations) {
+    return new Need(
+        setting, new ResourcePattern(type, prefix, PatternType.PREFIXED), List.of(operations));
+  }
+}

@@ -1,0 +1,181 @@
+package io.milena.pipeline;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.JsonToken;
+import java.io.IOException;
+import java.io.StringReader;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Properties;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * The settings of a {@link PipelineFile}, each with its line. The formats are the two that every
+ * connector's manual uses. HOCON is none of them: there {@code transforms.a.type} would silently
+ * replace {@code transforms}.
+ */
+public final class Pipeline {
+
+  /** The setting that names the connector. */
+  public static final String CONNECTOR = "connector.class";
+
+  private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,199}");
+  private static final Pattern SECRET =
+      Pattern.compile(
+          "(?i).*(password|secret|token|(api|access|private|keystore)\\.key|jaas\\.config)");
+
+  private final PipelineFile file;
+  private final Map<String, String> settings = new LinkedHashMap<>();
+  private final Map<String, Integer> lines = new HashMap<>();
+  private final List<Finding> faults = new ArrayList<>();
+
+  /** Reads as much as can be read; the rest is in {@link #faults}. */
+  public Pipeline(PipelineFile file) {
+    this.file = file;
+    if (file.fileName().endsWith(".json")) {
+      readJson();
+    } else if (file.fileName().endsWith(".properties")) {
+      readProperties();
+    } else {
+      fault(
+          0,
+          "a pipeline is NAME.properties (lines of 'setting = value') or NAME.json: rename the"
+              + " file");
+    }
+    if (!NAME.matcher(name()).matches()) {
+      fault(
+          0,
+          "'%s' is no name for a pipeline: take letters, digits, '.', '_' and '-'"
+              .formatted(name()));
+    }
+    if (!settings.getOrDefault("name", name()).equals(name())) {
+      fault(
+          line("name"),
+          "a pipeline has the name of its file: leave 'name' out, or rename the file");
+    }
+  }
+
+  public PipelineFile file() {
+    return file;
+  }
+
+  public String name() {
+    return file.name();
+  }
+
+  /** As written, in their order. */
+  public Map<String, String> settings() {
+    return Collections.unmodifiableMap(settings);
+  }
+
+  /** Where a setting stands, from 1; 0 if it does not. */
+  public int line(String setting) {
+    return lines.getOrDefault(setting, 0);
+  }
+
+  /** What could not be read. */
+  public List<Finding> faults() {
+    return List.copyOf(faults);
+  }
+
+  /** Whether it names topics to read, as every sink must. */
+  public boolean readsTopics() {
+    // MirrorMaker names those of another cluster.
+    return (settings.containsKey("topics") || settings.containsKey("topics.regex"))
+        && !settings.getOrDefault(CONNECTOR, "").matches(".*(Source|Mirror).*");
+  }
+
+  /** The items of a setting with commas; none if it is not set. */
+  public static List<String> items(Map<String, String> settings, String setting) {
+    return Stream.of(settings.getOrDefault(setting, "").split(","))
+        .map(String::strip)
+        .filter(item -> !item.isEmpty())
+        .toList();
+  }
+
+  /** Whether a setting's name says that its value is not to be shown. */
+  public static boolean isSecret(String setting) {
+    return SECRET.matcher(setting).matches();
+  }
+
+  private void readProperties() {
+    List<String> text = file.text().lines().map(String::strip).toList();
+    int next = 0;
+    while (next < text.size()) {
+      String entry = text.get(next++);
+      int line = next;
+      if (entry.startsWith("#") || entry.startsWith("!")) {
+        continue;
+      }
+      while (isContinued(entry) && next < text.size()) {
+        entry += "\n" + text.get(next++);
+      }
+      Properties one = new Properties();
+      try {
+        one.load(new StringReader(entry));
+      } catch (IOException | IllegalArgumentException _) {
+        fault(line, "a backslash begins an escape: write two for one");
+      }
+      one.forEach((setting, value) -> put(setting.toString(), value.toString(), line));
+    }
+  }
+
+  private static boolean isContinued(String line) {
+    return line.replace("\\\\", "").endsWith("\\");
+  }
+
+  private void readJson() {
+    try (JsonParser json = new JsonFactory().createParser(file.text())) {
+      if (json.nextToken() == JsonToken.START_OBJECT) {
+        readObject(json);
+      } else {
+        fault(1, "expected a JSON object of settings");
+      }
+    } catch (JsonProcessingException wrong) {
+      fault(
+          wrong.getLocation() == null ? 0 : wrong.getLocation().getLineNr(),
+          "this is no JSON: " + wrong.getOriginalMessage());
+    } catch (IOException impossible) {
+      throw new UncheckedIOException(impossible);
+    }
+  }
+
+  /** Settings alone, or within {@code config} as Connect's REST API takes them. */
+  private void readObject(JsonParser json) throws IOException {
+    while (json.nextToken() == JsonToken.FIELD_NAME) {
+      String setting = json.currentName();
+      int line = json.currentTokenLocation().getLineNr();
+      JsonToken value = json.nextToken();
+      if (value == JsonToken.START_OBJECT && setting.equals("config")) {
+        readObject(json);
+      } else if (value.isScalarValue() && value != JsonToken.VALUE_NULL) {
+        put(setting, json.getText(), line);
+      } else {
+        fault(
+            line,
+            setting + " must be a text, a number, true or false; a list is a text with commas");
+        json.skipChildren();
+      }
+    }
+  }
+
+  private void put(String setting, String value, int line) {
+    String before = settings.put(setting, value);
+    if (before != null && !before.equals(value)) {
+      fault(line, "%s is set in line %d already: leave one out".formatted(setting, line(setting)));
+    }
+    lines.put(setting, line);
+  }
+
+  private void fault(int line, String text) {
+    faults.add(new Finding(Finding.Step.SETTINGS, Finding.Severity.FAULT, line, text));
+  }
+}

@@ -1,0 +1,43 @@
+package io.milena.pipeline.message;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.TimeoutException;
+
+/** Reads what is in a partition already. */
+public final class Ranges {
+
+  private static final Duration POLL = Duration.ofMillis(100);
+  private static final int IDLE_POLLS_MAX = 150;
+
+  private Ranges() {}
+
+  /**
+   * Hands on the records from {@code start} to before {@code end}; the consumer is assigned anew.
+   *
+   * @throws TimeoutException if it gets no further for 15 s
+   */
+  public static void read(
+      KafkaConsumer<byte[], byte[]> consumer,
+      TopicPartition partition,
+      long start,
+      long end,
+      Consumer<ConsumerRecord<byte[], byte[]>> action) {
+    consumer.assign(List.of(partition));
+    consumer.seek(partition, start);
+    int idlePolls = 0;
+    for (long position = start; position < end; position = consumer.position(partition)) {
+      consumer.poll(POLL).records(partition).stream()
+          .filter(record -> record.offset() < end)
+          .forEach(action);
+      idlePolls = consumer.position(partition) == position ? idlePolls + 1 : 0;
+      if (idlePolls > IDLE_POLLS_MAX) {
+        throw new TimeoutException("reading " + partition);
+      }
+    }
+  }
+}

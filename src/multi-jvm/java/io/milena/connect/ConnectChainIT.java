@@ -1,0 +1,287 @@
+package io.milena.connect;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.milena.cli.ExitCode;
+import io.milena.pipeline.WorkerDirectory;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Base64;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * From a real MariaDB into a real OpenSearch, by a worker that has no rights but those of {@code
+ * connect grant}. The tests share that chain, and each leaves both of its ends equal.
+ */
+@Timeout(400)
+class ConnectChainIT {
+
+  @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+  static Path directory;
+
+  private static Chain chain;
+  private static String worker;
+  private static String firstDryRun;
+  private static String topicsAfterDryRun;
+
+  @BeforeAll
+  @Timeout(900)
+  static void start() throws Exception {
+    assumeTrue(
+        new ProcessBuilder("bash", "-c", "PATH=$PATH:/usr/sbin; hash mariadbd mariadb")
+                .start()
+                .waitFor()
+            == 0,
+        "no MariaDB here: .ci/run installs mariadb-server-core and mariadb-client-core");
+    chain = new Chain(directory);
+    chain.start();
+    grant(chain.pipelines);
+    worker = chain.startWorker("first");
+    firstDryRun = chain.milena(0, "connect apply --dry-run " + chain.pipelines);
+    topicsAfterDryRun = chain.milena(0, "topics list --names");
+    chain.milena(0, "connect apply " + chain.pipelines);
+    assertThat(chain.awaitEqual()).isEqualTo(500);
+  }
+
+  @AfterAll
+  static void stop() throws Exception {
+    if (chain != null) {
+      chain.close();
+    }
+  }
+
+  @Test
+  void aDryRunShowsThreeRowsAfterEachTransformAndWritesNothing() {
+    assertThat(firstDryRun)
+        .doesNotContain("skipped", "warning", "sesame42")
+        .containsPattern(
+            "read .*\"after\".*\n"
+                + " +unwrap .*\"prod_name\".*\n"
+                + " +rename .*\"name\".*\n"
+                + " +uuid .*\"id\":\"[0-9a-f-]{36}\"");
+    assertThat(firstDryRun.lines().filter(line -> line.contains(" read ")))
+        .as("three of the source, and the same in the sink")
+        .hasSize(6);
+    assertThat(topicsAfterDryRun.lines()).allMatch(topic -> topic.startsWith("connect-"));
+  }
+
+  @Test
+  void allFaultsOfASourceAreToldAtOnceEachAtItsLine() throws Exception {
+    String text =
+        chain
+            .text("shop")
+            .replace("${env:SHOP_PASSWORD}", "wrong")
+            .replace("database.include", "databse.include")
+            .replace("topic.prefix = db", "value.converter.schemas.enable = true")
+            .replace(
+                "include.schema.changes = false", "topic.creation.default.replication.factor = 3")
+            .replace("ConvertUuid", "ConvertUid");
+    assertThat(faults("shop", text))
+        .contains(
+            "shop.properties:6: warning: database.password can be read",
+            "shop.properties:7: nothing reads databse.include.list: did you mean"
+                + " database.include.list?",
+            "shop.properties:9: value.converter.schemas.enable does nothing unless value.converter"
+                + " is set",
+            "shop.properties:10: 3 replicas take as many nodes, and the cluster has 1",
+            "did you mean io.milena.connect.transforms.ConvertUuid?",
+            "topic.prefix is missing")
+        .containsPattern(
+            "shop.properties:6: .*Access denied.*check the user and database.password");
+  }
+
+  @Test
+  void aJdbcSinkIsToldOfItsPasswordItsTopicAndRecordsWithoutSchemas() throws Exception {
+    String text =
+        """
+        connector.class = JdbcSinkConnector
+        topics = db.shop.products, db.shop.prodcts
+        connection.url = jdbc:mariadb://127.0.0.1:%d/shop
+        connection.username = debezium
+        connection.password = wrong
+        primary.key.mode = record_key
+        key.converter = JsonConverter
+        key.converter.schemas.enable = false
+        """
+            .formatted(chain.shopPort);
+    assertThat(faults("copy", text))
+        .contains(
+            "copy.properties:2: topic db.shop.prodcts does not exist: did you mean"
+                + " db.shop.products?",
+            "copy.properties:6: record_key takes keys with schemas",
+            "copy.properties:7: warning: the keys are JSON with schemas")
+        .containsPattern("copy.properties:5: .*Access denied");
+  }
+
+  @Test
+  void whatTheWorkerLacksIsNamedWithTheWayToGetIt() throws Exception {
+    assertThat(
+            faults("other", "connector.class = MySqlConector\ndatabase.password = ${env:NOT_SET}"))
+        .contains(
+            "Did you mean MySqlConnector? 'bin/milena connect install debezium-mysql'",
+            ":2: NOT_SET is not in the worker's environment");
+    assertThat(faults("other", chain.text("search").replace("db.shop.products", "salaries")))
+        .contains(
+            "lacks rights on Topic salaries (Read): 'bin/milena connect grant other.properties'",
+            "lacks rights on Group connect-other");
+  }
+
+  @Test
+  void theRestPortIsNoWayAroundLogins() throws Exception {
+    String password =
+        WorkerDirectory.read(chain.first().login()).get(WorkerDirectory.REST_PASSWORD);
+    String login =
+        "Basic " + Base64.getEncoder().encodeToString(("connect:" + password).getBytes(UTF_8));
+    String shop = worker + "/connectors/shop";
+    assertThat(chain.http("GET", shop, "", "Authorization", login).body())
+        .contains("${env:SHOP_PASSWORD}")
+        .doesNotContain("ScramLoginModule");
+    assertThat(
+            chain
+                .http("GET", shop, "", "Authorization", login, "Origin", "http://evil.example")
+                .statusCode())
+        .isEqualTo(403);
+    for (String url : List.of(shop, shop + "/tasks", worker + "/admin/loggers")) {
+      assertThat(chain.http("GET", url, "", "Authorization", "Basic Y29ubmVjdDo=").statusCode())
+          .as(url)
+          .isEqualTo(401);
+    }
+    assertThat(chain.http("POST", shop + "/tasks", "[]").body())
+        .contains("missing required signature");
+    assertThat(chain.http("PUT", shop + "/fence", "").body())
+        .contains("missing required signature");
+  }
+
+  @Test
+  void groupsOfWorkersAndSinksCanBeDescribed() throws Exception {
+    assertThat(chain.milena(0, "groups describe connect")).contains(worker);
+    chain.await(
+        () ->
+            chain
+                .milena(0, "groups describe connect-search")
+                .matches("(?s).*db.shop.products +0 +\\d+ .*"),
+        "the sink has offsets");
+  }
+
+  @Test
+  void eachPipelineHasItsOwnLogAlsoForThreadsOfItsConnector() throws Exception {
+    assertThat(chain.scripts.run(0, "bin/milena connect logs shop --lines 100000"))
+        .contains("Finished exporting 500 records")
+        .doesNotContain("sesame42");
+    assertThat(chain.first().log("")).content().doesNotContain("Finished exporting");
+  }
+
+  @Test
+  void poisonRecordsBecomeDeadLettersOrStopASinkAndComeBackOnceMended() throws Exception {
+    Path strict = Files.createDirectories(directory.resolve("strict"));
+    Path file =
+        Files.writeString(
+            strict.resolve("strict.properties"),
+            chain
+                .text("search")
+                .replace("errors.tolerance = all", "")
+                .replace("index = products", "index = strict"));
+    grant(strict);
+    chain.milena(0, "connect apply " + strict);
+    chain.sql(
+        """
+        UPDATE products SET released = 'soon' WHERE prod_name IN ('Product 7', 'Product 8', 'Product 9');
+        UPDATE products SET released = NULL WHERE prod_name = 'Product 8'
+        """);
+
+    chain.await(
+        () -> chain.status("strict").path("state").asText().equals("FAILED"),
+        "the sink without tolerance gives up");
+    assertThat(chain.status("strict").path("cause").asText())
+        .containsPattern(
+            "failed twice at offset \\d+ of db.shop.products-0: failed to parse field"
+                + " \\[released]");
+    Files.delete(file);
+    assertThat(chain.milena(0, "connect apply " + strict)).isEqualTo("strict: removed\n");
+
+    chain.await(() -> chain.status("search").path("dead_letters").asInt() == 3, "dead letters");
+    assertThat(chain.milena(0, "connect errors search"))
+        .contains("3 x failed to parse field [released]", "\"released\":\"soon\"");
+    chain.search(
+        "PUT",
+        "/products/_mapping",
+        "{\"properties\": {\"released\": {\"type\": \"date\", \"ignore_malformed\": true}}}");
+    String one =
+        chain
+            .sql("SELECT CAST(HEX(id) AS UUID) FROM products WHERE prod_name = 'Product 9'")
+            .lines()
+            .toList()
+            .getLast();
+    assertThat(chain.milena(0, "connect errors search --retry --cause " + one))
+        .contains("1 sent again, 0 dropped");
+    assertThat(chain.milena(ExitCode.CONFLICT, "connect errors search --retry"))
+        .contains("for 1 of 2 there is a later record");
+    assertThat(chain.milena(0, "connect errors search --retry --outdated drop"))
+        .contains("1 sent again, 1 dropped");
+    chain.awaitEqual();
+    assertThat(chain.milena(0, "connect errors search")).contains("no dead letters");
+  }
+
+  @Test
+  void bothSidesAreEqualAfterAWorkerAndTheNodeWereKilledAndNoChangeIsThereTwice() throws Exception {
+    String second = chain.startWorker("second");
+    chain.sql(
+        "UPDATE products SET price = 0.5 WHERE prod_name = 'Product 1'; DELETE FROM products WHERE"
+            + " prod_name = 'Product 2'");
+    chain.awaitEqual();
+
+    String ofSource = chain.status("shop").at("/parts/1/worker").asText();
+    insert(0);
+    chain.killWorker(ofSource);
+    worker = ofSource.equals(second) ? worker : second;
+    insert(100);
+    chain.awaitEqual();
+
+    insert(200);
+    chain.node.kill();
+    insert(300);
+    chain.node.start();
+    assertThat(chain.awaitEqual()).isEqualTo(899);
+    assertThat(
+            chain
+                .scripts
+                .run(
+                    0,
+                    "bin/milena consume db.shop.products --isolation read_committed"
+                        + " --command-config "
+                        + chain.node.data().resolve("client.properties"))
+                .lines()
+                .filter(record -> record.contains("\"New "))
+                .count())
+        .isEqualTo(400);
+  }
+
+  private static void insert(int first) throws Exception {
+    chain.sql(
+        IntStream.range(first, first + 100)
+            .mapToObj("INSERT INTO products (prod_name, price) VALUES ('New %d', 1);"::formatted)
+            .collect(Collectors.joining()));
+  }
+
+  private static void grant(Path pipelines) {
+    chain.milena(0, "connect grant %s --data %s".formatted(pipelines, chain.first().path()));
+  }
+
+  private static String faults(String name, String text) throws IOException {
+    return chain.milena(
+        ExitCode.USAGE,
+        "connect apply --dry-run "
+            + Files.writeString(directory.resolve(name + ".properties"), text));
+  }
+}

@@ -1,0 +1,41 @@
+package io.milena.connect;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.milena.FreePorts;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+
+/** A standalone worker with the connectors for files, which follows an empty directory. */
+public final class FileWorker implements AutoCloseable {
+
+  final Path pipelines;
+  final int port = FreePorts.next();
+  private final Scripts scripts;
+
+  /** Starts it, with its files below a directory. */
+  public FileWorker(Path directory, String bootstrap) throws IOException, InterruptedException {
+    pipelines = Files.createDirectories(directory.resolve("pipelines"));
+    scripts =
+        new Scripts(
+            Map.of(
+                "MILENA_BOOTSTRAP",
+                bootstrap,
+                "MILENA_PLUGINS",
+                "target/test-plugins-files",
+                "MILENA_CONNECT_DATA",
+                directory.resolve("worker").toString()));
+    scripts.run(0, "bin/milena connect install files");
+    scripts.run(
+        0,
+        "bin/milena connect start --daemon --standalone --listen 127.0.0.1:%d --dir %s"
+            .formatted(port, pipelines));
+  }
+
+  @Override
+  public void close() throws IOException, InterruptedException {
+    assertThat(scripts.run(0, "bin/milena connect stop")).startsWith("stopped");
+  }
+}

@@ -1,0 +1,19 @@
+package io.milena.connect;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.File;
+import org.junit.jupiter.api.Test;
+
+/** What Maven has put on a node's class path. */
+class NodeLibrariesIT {
+
+  @Test
+  void aNodeHasNothingOfConnect() {
+    assertThat(new File("target/connect").list())
+        .contains("connect-runtime.jar", "jetty-server.jar");
+    assertThat(new File("target/lib").list())
+        .anyMatch(jar -> jar.startsWith("kafka-clients"))
+        .noneMatch(jar -> jar.matches("(connect|jetty|jersey|hk2|classgraph)-.*"));
+  }
+}

@@ -1,0 +1,62 @@
+package io.milena.connect;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.milena.pipeline.WorkerDirectory;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
+
+/** Runs the repository's scripts as a user does, with what is built. */
+public record Scripts(Map<String, String> environment) {
+
+  /** What it has printed; it must end with this code. Words are divided by blanks. */
+  public String run(int exitCode, String words, String... more)
+      throws IOException, InterruptedException {
+    ProcessBuilder builder = new ProcessBuilder(words.split(" ")).redirectErrorStream(true);
+    builder.command().addAll(List.of(more));
+    builder
+        .environment()
+        .putAll(
+            Map.of(
+                "JAVA_HOME",
+                System.getProperty("java.home"),
+                "MILENA_BUILD",
+                "off",
+                "MILENA_AOT",
+                "off"));
+    builder.environment().putAll(environment);
+    Process process = builder.start();
+    String said = new String(process.getInputStream().readAllBytes(), UTF_8);
+    assertThat(process.waitFor()).as("%s: %s", words, said).isEqualTo(exitCode);
+    return said;
+  }
+
+  /** Asks seldom: each question takes CPU from those that are waited for. */
+  static void await(Callable<Boolean> condition, Supplier<String> what) throws Exception {
+    long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(120);
+    while (!condition.call()) {
+      assertThat(System.nanoTime() - deadlineNanos)
+          .as(() -> "not in time: " + what.get())
+          .isNegative();
+      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(250));
+    }
+  }
+
+  /** Kills the worker of a directory, if one was started there. */
+  public static void killWorker(Path directory) throws IOException {
+    Path pid = new WorkerDirectory(directory).pid();
+    if (Files.exists(pid)) {
+      ProcessHandle.of(Long.parseLong(Files.readString(pid).strip()))
+          .ifPresent(ProcessHandle::destroyForcibly);
+      Files.delete(pid);
+    }
+  }
+}

@@ -1,0 +1,178 @@
+package io.milena.connect;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.milena.cli.Commands;
+import io.milena.cli.ExitCode;
+import io.milena.node.TestNode;
+import io.milena.pipeline.message.Messages;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.Socket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.function.Predicate;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** A standalone worker that follows a directory, with Kafka's connectors for files. */
+@Timeout(300)
+class StandaloneWorkerIT {
+
+  @TempDir static Path directory;
+  private static TestNode node;
+  private static FileWorker worker;
+
+  @BeforeAll
+  static void start() throws Exception {
+    node =
+        TestNode.start(
+            directory.resolve("node"),
+            Map.of("milena.http", "127.0.0.1:0", "group.initial.rebalance.delay.ms", "0"));
+    worker = new FileWorker(directory, node.bootstrap());
+  }
+
+  @AfterAll
+  static void stop() throws Exception {
+    try (TestNode _ = node) {
+      worker.close();
+    }
+  }
+
+  @Test
+  void theDirectoryIsTheTruth() throws Exception {
+    String text = source("followed", "one\n");
+    Path file = Files.writeString(worker.pipelines.resolve("followed.properties"), text);
+    await("followed", status -> status.path("records").asInt() == 1);
+    assertThat(connect(ExitCode.CONFLICT, "remove followed")).contains("remove its file");
+    Files.writeString(file, text + "batch.sise = 1");
+    await(
+        "followed",
+        status ->
+            status
+                .path("cause")
+                .asText()
+                .matches("followed.properties:4: .*batch.size.*runs on as it was.*"));
+    Files.delete(file);
+    await("followed", JsonNode::isMissingNode);
+  }
+
+  @Test
+  void aTaskThatFailedForAReasonThatPassesGoesOnByItselfAndAResetCopiesAgain() throws Exception {
+    Path copy = directory.resolve("later/copy");
+    assertThat(put("in", source("in", "one\n")).statusCode()).isEqualTo(200);
+    put("out", "connector.class = FileStreamSink\ntopics = in\nfile = " + copy);
+    await(
+        "out",
+        status ->
+            status
+                .path("cause")
+                .asText()
+                .matches("NoSuchFileException: .*failure \\d+; tried again.*"));
+    Files.createDirectory(copy.getParent());
+    await("out", status -> status.path("records").asInt() == 1);
+    connect(0, "reset in");
+    await("out", status -> status.path("records").asInt() == 2);
+    connect(0, "remove out");
+    assertThat(copy).hasContent("one\none");
+  }
+
+  @Test
+  void aSourceStopsAtTheRecordThatItsTransformRefusesAsTheDryRunForetells() throws Exception {
+    String text =
+        source("numbers", "1\ntwo\n")
+            + "transforms = cast\n"
+            + "transforms.cast.type = org.apache.kafka.connect.transforms.Cast$Value\n"
+            + "transforms.cast.spec = int32";
+    assertThat(put("numbers?dry_run=true", text).body())
+        .contains("\"line\":5,\"text\":\"transform cast fails at record 2");
+    put("numbers", text);
+    await(
+        "numbers",
+        status ->
+            status
+                .path("cause")
+                .asText()
+                .matches("failed twice at the record for numbers from \\{position=6}: .*two.*"));
+  }
+
+  @Test
+  void refusalsOfTheWorkerReachTheCaller() throws Exception {
+    assertThat(put("wrong", "connector.class = Nothing").statusCode()).isEqualTo(422);
+    assertThat(put("wrong?group=nobody", "a = b").body())
+        .contains("no worker of group 'nobody' runs");
+    assertThat(connect(ExitCode.NOT_FOUND, "pause wrong")).contains("there is no pipeline 'wrong'");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "localhost, Accept: */*, 200",
+    "evil.example, Accept: */*, 403",
+    "localhost, Origin: null, 403",
+    "localhost, Sec-Fetch-Site: cross-site, 403"
+  })
+  void theRestApiServesProgramsAndNoWebPages(String host, String header, String status)
+      throws IOException {
+    try (Socket socket = new Socket("127.0.0.1", worker.port)) {
+      socket
+          .getOutputStream()
+          .write(
+              "GET /connectors HTTP/1.0\r\nHost: %s\r\n%s\r\n\r\n"
+                  .formatted(host, header)
+                  .getBytes(UTF_8));
+      assertThat(new String(socket.getInputStream().readAllBytes(), UTF_8).split(" ")[1])
+          .isEqualTo(status);
+    }
+  }
+
+  private static String source(String topic, String lines) throws IOException {
+    return "connector.class = FileStreamSource\ntopic = %s\nfile = %s\n"
+        .formatted(topic, Files.writeString(directory.resolve(topic + ".txt"), lines));
+  }
+
+  private static String connect(int exitCode, String words) {
+    return Commands.run(
+        exitCode, ("connect " + words + " --bootstrap " + node.bootstrap()).split(" "));
+  }
+
+  private static HttpResponse<String> put(String name, String text) throws Exception {
+    try (HttpClient http = HttpClient.newHttpClient()) {
+      return http.send(
+          HttpRequest.newBuilder(URI.create(node.http() + "/pipelines/" + name))
+              .header("Content-Type", "application/json")
+              .PUT(HttpRequest.BodyPublishers.ofByteArray(Messages.bytes(Map.of("text", text))))
+              .build(),
+          HttpResponse.BodyHandlers.ofString());
+    }
+  }
+
+  private static void await(String name, Predicate<JsonNode> condition) throws Exception {
+    ObjectMapper json = new ObjectMapper();
+    Scripts.await(
+        () -> {
+          try (InputStream all = URI.create(node.http() + "/pipelines").toURL().openStream()) {
+            return condition.test(
+                json.readTree(all)
+                    .path("pipelines")
+                    .valueStream()
+                    .filter(each -> each.path("name").asText().equals(name))
+                    .findFirst()
+                    .orElse(json.missingNode()));
+          }
+        },
+        () -> name + "\n" + connect(0, "status"));
+  }
+}

@@ -1,0 +1,35 @@
+package io.milena.pipeline;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.net.UnknownHostException;
+import org.junit.jupiter.api.Test;
+
+class CausesTest {
+
+  @Test
+  void theInnermostCauseThatSaysSomethingIsToldWithItsRemedy() {
+    Exception failure =
+        new RuntimeException(
+            "Exiting",
+            new IllegalStateException(
+                "record_key cannot have null schema.", new NullPointerException()));
+    assertThat(Causes.sentence(failure))
+        .startsWith(
+            "record_key cannot have null schema. This sink needs records with keys and schemas")
+        .hasLineCount(1);
+    assertThat(Causes.sentence(new UnknownHostException("db")))
+        .isEqualTo("UnknownHostException: db");
+  }
+
+  @Test
+  void connectionsPassAndWhatARecordSaysDoesNotCount() {
+    assertThat(
+            Causes.isPassing(
+                "a.ConnectException: x\nCaused by: java.net.SocketException: Broken pipe"))
+        .isTrue();
+    assertThat(Causes.isPassing("a.ConnectException: x\n\tat java.net.Timeout.run()")).isFalse();
+    assertThat(Causes.isPassing("a.DataException: no date: 'Timeout, connection refused'"))
+        .isFalse();
+  }
+}

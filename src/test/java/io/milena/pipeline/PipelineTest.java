@@ -1,0 +1,93 @@
+package io.milena.pipeline;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class PipelineTest {
+
+  private static Pipeline of(String fileName, String text) {
+    return new Pipeline(new PipelineFile("", fileName, text));
+  }
+
+  @Test
+  void settingsKeepTheirLinesOverCommentsAndContinuations() {
+    Pipeline pipeline =
+        of("a.properties", "# ends in \\\ntopics = a, \\\n  b  \n\npath = c:\\\\\nlast: 1");
+    assertThat(pipeline.settings())
+        .isEqualTo(Map.of("topics", "a, b", "path", "c:\\", "last", "1"));
+    assertThat(pipeline.settings().keySet().stream().map(pipeline::line)).containsExactly(2, 5, 6);
+  }
+
+  @Test
+  void jsonIsTakenAsConnectsRestApiTakesIt() {
+    Pipeline pipeline = of("a.json", "{\"name\": \"a\", \"config\": {\n\"tasks.max\": 2}}");
+    assertThat(pipeline.faults()).isEmpty();
+    assertThat(pipeline.settings()).containsEntry("tasks.max", "2");
+    assertThat(pipeline.line("tasks.max")).isEqualTo(2);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          a.properties    | x=1~x=2     | :2: x is set in line 1 already
+          a.properties    | ~name=b     | :2: a pipeline has the name of its file
+          a.json          | {~"x": [1]} | :2: x must be a text
+          a.json          | {~"x": 1,,  | :2: this is no JSON
+          a.conf          | x=1         | rename the file
+          ../a.properties | x=1         | is no name for a pipeline
+          """)
+  void whatCannotBeReadIsToldWithItsLine(String fileName, String text, String fault) {
+    assertThat(of(fileName, text.replace('~', '\n')).faults().getFirst().in(fileName))
+        .contains(fault);
+  }
+
+  @Test
+  void eachShortNameHasAnExampleOfItsConnector() {
+    assertThat(KnownConnector.ALL)
+        .allSatisfy(known -> {
+          Pipeline example = of("a.properties", known.example());
+          assertThat(example.faults()).isEmpty();
+          assertThat(KnownConnector.ofClass(example.settings().get(Pipeline.CONNECTOR)))
+              .contains(known);
+          assertThat(example.readsTopics()).isEqualTo(known.classes().getFirst().contains("Sink"));
+        });
+  }
+
+  @Test
+  void aChangeByRestIsNoticedAndShownWithoutSecrets() {
+    Map<String, String> applied =
+        ConnectorSettings.of(of("a.properties", "topics=t\nerrors.retry.timeout=5"), Set.of());
+    Map<String, String> running = new HashMap<>(applied);
+    assertThat(ConnectorSettings.isAsApplied(running)).isTrue();
+    running.putAll(Map.of("errors.retry.timeout", "6", "connection.password", "sesame"));
+    assertThat(ConnectorSettings.isAsApplied(running)).isFalse();
+    assertThat(ConnectorSettings.differences(running, applied))
+        .containsExactly("connection.password changes", "errors.retry.timeout: 6 -> 5");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "db\\.shop\\..*, db.shop.",
+    "db[.].+, db.",
+    "orders?, order",
+    "a.*|b.*, ''",
+    ".*, ''"
+  })
+  void aPatternOfTopicsNeedsRightsOnWhatAllOfThemBeginWith(String pattern, String prefix) {
+    assertThat(
+            Need.of(new WorkerGroup("g"), Map.of("topics.regex", pattern), true).stream()
+                .filter(need -> need.setting().equals("topics.regex"))
+                .map(need -> need.resource().name())
+                .collect(Collectors.joining()))
+        .isEqualTo(prefix);
+  }
+}
