@@ -113,7 +113,7 @@ class ArchitectureTest {
           .whereLayer("security")
           .mayOnlyBeAccessedByLayers("edges", "node", "cli")
           .whereLayer("schema")
-          .mayOnlyBeAccessedByLayers("edges")
+          .mayOnlyBeAccessedByLayers("edges", "cli")
           .whereLayer("cluster")
           .mayOnlyBeAccessedByLayers("edges", "node", "cli")
           .whereLayer("actors")

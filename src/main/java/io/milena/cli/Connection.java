@@ -83,6 +83,15 @@ public final class Connection {
     return bootstrap;
   }
 
+  /** The same, one by one. */
+  public List<InetSocketAddress> addresses() {
+    return parseAll(bootstrap);
+  }
+
+  private static List<InetSocketAddress> parseAll(String addresses) {
+    return Stream.of(addresses.split(",")).map(each -> parse(each.strip())).toList();
+  }
+
   /** The client properties by which the caller logs in. */
   public Map<String, String> given() {
     return Utils.propsToStringMap(givenProperties(bootstrap));
@@ -194,8 +203,7 @@ public final class Connection {
   }
 
   private static Optional<Path> ownFile(String addresses) {
-    return DataDirectory.loginAt(
-        Stream.of(addresses.split(",")).map(each -> parse(each.strip())).toList(), Owners.caller());
+    return DataDirectory.loginAt(parseAll(addresses), Owners.caller());
   }
 
   private static SecurityProtocol protocol(Map<?, ?> given) {

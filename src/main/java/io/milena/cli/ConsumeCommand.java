@@ -1,5 +1,6 @@
 package io.milena.cli;
 
+import io.milena.cli.schemas.Decoding;
 import io.milena.notation.StartOffset;
 import java.io.BufferedOutputStream;
 import java.io.FileDescriptor;
@@ -164,12 +165,23 @@ final class ConsumeCommand implements Callable<Integer> {
       description = "${COMPLETION-CANDIDATES}. Default: ${DEFAULT-VALUE}.")
   private Isolation isolation = Isolation.READ_UNCOMMITTED;
 
+  @Option(
+      names = "--raw",
+      description = "Print keys and values that name a schema as they are, not as JSON.")
+  private boolean isRaw;
+
+  @Option(
+      names = "--decode",
+      description =
+          "Decode them with --output json, too, which otherwise has the bytes for a copy.")
+  private boolean isDecoded;
+
   @Mixin private Output output = new Output();
   @Mixin private Connection connection = new Connection();
 
   @Override
   public Integer call() {
-    RecordFormat format = format();
+    RecordFormat format = decoding(format());
     StartOffset start =
         offset != null ? offset : isTail ? new StartOffset.Latest() : new StartOffset.Earliest();
     checkOptions(start);
@@ -248,6 +260,17 @@ final class ConsumeCommand implements Callable<Integer> {
           "with --group, --offset is earliest or latest: move the group with 'bin/milena groups"
               + " reset-offsets'");
     }
+  }
+
+  private RecordFormat decoding(RecordFormat format) {
+    if (isRaw && isDecoded) {
+      throw CliException.usage("--raw does not go with --decode");
+    }
+    if (isRaw || (output.isJson() && !isDecoded)) {
+      return format;
+    }
+    Decoding decoding = new Decoding(connection, topic, output::warning);
+    return (record, out) -> format.write(decoding.apply(record), out);
   }
 
   private RecordFormat format() {

@@ -1,5 +1,6 @@
 package io.milena.cli;
 
+import io.milena.cli.schemas.SchemaOptions;
 import io.milena.notation.InputException;
 import java.io.FileDescriptor;
 import java.io.FileInputStream;
@@ -16,6 +17,7 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.UnaryOperator;
 import org.apache.kafka.clients.producer.Callback;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -42,6 +44,7 @@ import picocli.CommandLine.Parameters;
       "  printf 'user1:{\"name\":\"Ada\"}\\n' | bin/milena produce users --key-separator :",
       "  bin/milena produce users --key-separator : --null-marker NULL < changes.txt",
       "  bin/milena produce orders --header source=import --compression zstd orders-*.txt",
+      "  bin/milena produce orders --schema orders.avsc < orders.jsonl",
       "  bin/milena consume a --output json | bin/milena produce b --input json",
       "  curl -N 'http://127.0.0.1:8080/stream?topics=a' | bin/milena produce b --input json",
       "",
@@ -125,6 +128,7 @@ final class ProduceCommand implements Callable<Integer> {
       description = "Do not say how many were sent.")
   private boolean isQuiet;
 
+  @Mixin private SchemaOptions schemas = new SchemaOptions();
   @Mixin private ProducerOptions producing = new ProducerOptions();
   @Mixin private Connection connection = new Connection();
   @Mixin private Output output = new Output();
@@ -150,8 +154,9 @@ final class ProduceCommand implements Callable<Integer> {
       Thread flush = new Thread(producer::flush, "flush");
       Runtime.getRuntime().addShutdownHook(flush);
       PartitionsToWrite.require(producer, connection, topic, partition, output::warning);
+      UnaryOperator<ProducerRecord<byte[], byte[]>> encoder = schemas.encoder(connection, topic);
       for (String file : files) {
-        send(producer, file);
+        send(producer, encoder, file);
       }
       producer.flush();
       checkRefusal();
@@ -165,7 +170,11 @@ final class ProduceCommand implements Callable<Integer> {
     return ExitCode.OK;
   }
 
-  private void send(KafkaProducer<byte[], byte[]> producer, String file) throws IOException {
+  private void send(
+      KafkaProducer<byte[], byte[]> producer,
+      UnaryOperator<ProducerRecord<byte[], byte[]>> encoder,
+      String file)
+      throws IOException {
     LineReader lineReader =
         new LineReader(
             topic,
@@ -194,14 +203,15 @@ final class ProduceCommand implements Callable<Integer> {
           if (line == null) {
             break;
           }
-          record =
+          ProducerRecord<byte[], byte[]> read =
               input == InputForm.JSON
                   ? RecordJson.read(line, topic, partition, isByKey)
                   : lineReader.read(line);
-          if (record == null) {
+          if (read == null) {
             continue;
           }
-          checkPartition(producer, record.partition());
+          checkPartition(producer, read.partition());
+          record = encoder.apply(read);
         } catch (CliException | InputException | IllegalArgumentException e) {
           throw new CliException(
               e instanceof CliException told ? told.exitCode() : ExitCode.USAGE,

@@ -10,6 +10,7 @@ import io.milena.wire.WireMetrics;
 import io.milena.wire.handler.ApiHandler;
 import io.milena.wire.handler.NodeIdentity;
 import io.milena.wire.login.RequestLogins;
+import io.milena.wire.schema.SchemaStore;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -30,6 +31,7 @@ import org.jspecify.annotations.Nullable;
  * @param readiness how far the start has come
  * @param wire counters of the Kafka listeners
  * @param load how the load lies on the nodes
+ * @param schemas the schema registry, which is read from the first call on
  * @param nodes asks the others
  */
 public record HttpNode(
@@ -46,6 +48,7 @@ public record HttpNode(
     Supplier<Readiness> readiness,
     Supplier<WireMetrics.Snapshot> wire,
     Supplier<LoadInfo> load,
+    Supplier<SchemaStore> schemas,
     PrivateClient nodes,
     Clock clock) {
 

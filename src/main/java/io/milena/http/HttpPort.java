@@ -40,7 +40,6 @@ import io.milena.http.rest.RecordsV3;
 import io.milena.http.rest.TopicsV2;
 import io.milena.http.schema.RecordDecoder;
 import io.milena.http.schema.SchemaEndpoints;
-import io.milena.http.schema.SchemaStore;
 import io.milena.http.segments.SegmentEndpoints;
 import io.milena.http.stream.Feeds;
 import io.milena.http.stream.RemoteFeeds;
@@ -52,6 +51,7 @@ import io.milena.http.transport.ListeningSocket;
 import io.milena.http.transport.SocketStage;
 import io.milena.wire.PeerLog;
 import io.milena.wire.peer.PeerCalls;
+import io.milena.wire.schema.SchemaStore;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -59,6 +59,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import scala.concurrent.ExecutionContextExecutor;
 
@@ -111,7 +112,7 @@ public final class HttpPort {
             system.scheduler(),
             node.listener());
     Bodies bodies = new Bodies();
-    SchemaStore schemas = new SchemaStore(node, apis);
+    Supplier<SchemaStore> schemas = node.schemas();
     Topics topics = new Topics(node);
     RecordProducer producer = new RecordProducer(node, apis);
     GroupMembers members = new GroupMembers(node.metadata(), system.scheduler(), executor);

@@ -1,19 +1,16 @@
 package io.milena.http;
 
-import akka.actor.Cancellable;
 import akka.actor.typed.Scheduler;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
-import io.milena.security.Authorizer;
 import io.milena.wire.handler.ApiHandler;
-import io.milena.wire.handler.RequestContext;
+import io.milena.wire.handler.ConnectionContext;
+import io.milena.wire.peer.LocalCall;
 import io.milena.wire.peer.PeerCalls;
-import java.net.InetSocketAddress;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.EnumMap;
 import java.util.List;
@@ -22,7 +19,6 @@ import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
@@ -36,7 +32,6 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.RequestHeader;
-import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import scala.concurrent.ExecutionContextExecutor;
 
 /**
@@ -48,7 +43,6 @@ import scala.concurrent.ExecutionContextExecutor;
 public final class KafkaApis {
 
   private static final String CLIENT_ID = "milena-http";
-  private static final AtomicLong NEXT_ID = new AtomicLong(Long.MAX_VALUE / 2);
 
   private final Map<ApiKeys, ApiHandler> handlers;
   private final ExecutionContextExecutor executor;
@@ -131,26 +125,13 @@ public final class KafkaApis {
    */
   public <T extends ApiMessage> CompletionStage<T> call(
       ApiKeys api, short version, ApiMessage request, Class<T> answer) {
-    Call context = new Call(new RequestHeader(api, version, CLIENT_ID, 0));
-    CompletableFuture<T> result = new CompletableFuture<>();
-    context.execute(() -> {
-      try {
-        handler(api)
-            .handle(context, request)
-            .whenCompleteAsync(
-                (value, failure) -> {
-                  if (failure != null) {
-                    result.completeExceptionally(unwrapped(failure));
-                  } else {
-                    result.complete(answer.cast(value));
-                  }
-                },
-                executor);
-      } catch (RuntimeException failure) {
-        result.completeExceptionally(failure);
-      }
-    });
-    return result;
+    return new LocalCall(
+            new RequestHeader(api, version, CLIENT_ID, 0),
+            client,
+            listenerName,
+            executor,
+            this::schedule)
+        .ask(handler(api), request, answer);
   }
 
   /** Asks a node, this one or another, in the newest version that is served here. */
@@ -330,84 +311,7 @@ public final class KafkaApis {
     return handler;
   }
 
-  /** One call in place of a connection: what runs for it runs one at a time. */
-  private final class Call implements RequestContext {
-
-    private final RequestHeader header;
-    private final long id = NEXT_ID.incrementAndGet();
-    private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
-    private boolean running;
-
-    Call(RequestHeader header) {
-      this.header = header;
-    }
-
-    @Override
-    public RequestHeader header() {
-      return header;
-    }
-
-    @Override
-    public KafkaPrincipal principal() {
-      return client.principal();
-    }
-
-    @Override
-    public Authorizer authorizer() {
-      return client.authorizer();
-    }
-
-    @Override
-    public InetSocketAddress clientAddress() {
-      return client.clientAddress();
-    }
-
-    @Override
-    public long connectionId() {
-      return id;
-    }
-
-    @Override
-    public String listenerName() {
-      return listenerName;
-    }
-
-    @Override
-    public TimerTask schedule(long delayMs, Runnable task) {
-      Cancellable timer =
-          timers.scheduleOnce(Duration.ofMillis(delayMs), () -> execute(task), executor);
-      return timer::cancel;
-    }
-
-    @Override
-    public void execute(Runnable task) {
-      synchronized (tasks) {
-        tasks.add(task);
-        if (running) {
-          return;
-        }
-        running = true;
-      }
-      executor.execute(this::drain);
-    }
-
-    private void drain() {
-      while (true) {
-        Runnable next;
-        synchronized (tasks) {
-          next = tasks.poll();
-          if (next == null) {
-            running = false;
-            return;
-          }
-        }
-        next.run();
-      }
-    }
-
-    @Override
-    public void onClose(Runnable task) {
-      // Nobody hangs up on a call from within: it is answered, or times out by itself.
-    }
+  private ConnectionContext.TimerTask schedule(long delayMs, Runnable task) {
+    return timers.scheduleOnce(Duration.ofMillis(delayMs), task, executor)::cancel;
   }
 }

@@ -16,6 +16,7 @@ import io.milena.log.segment.SegmentIndex;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Random;
+import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.jspecify.annotations.Nullable;
@@ -92,6 +93,13 @@ final class LogAppender {
       bytes.putLong(at, next);
       bytes.putInt(at + BatchLayout.LEADER_EPOCH, leaderEpoch);
       next += BatchLayout.lastOffsetDelta(bytes, at) + 1L;
+    }
+    AppendOutcome.Rejected refused = origin.refusal();
+    if (refused != null) {
+      if (refused.error().exception() instanceof RetriableException) {
+        log.producers.expectAgain(bytes, start, nowMs);
+      }
+      return refused;
     }
     try {
       append(bytes, start, end, next - 1, valid.maxTimestampMs(), nowMs);

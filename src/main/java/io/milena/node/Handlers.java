@@ -6,7 +6,6 @@ import io.milena.common.Clock;
 import io.milena.group.actor.GroupCoordinator;
 import io.milena.http.metrics.BacklogApi;
 import io.milena.http.peer.HttpAddressApi;
-import io.milena.http.schema.SchemaAppendApi;
 import io.milena.metadata.command.MetadataService;
 import io.milena.node.disks.NodeLogDirectories;
 import io.milena.node.joining.RollCall;
@@ -35,6 +34,7 @@ import io.milena.wire.handler.nodes.QuotaUsesApi;
 import io.milena.wire.handler.nodes.UnregisterBrokerHandler;
 import io.milena.wire.handler.nodes.UpdateFeaturesHandler;
 import io.milena.wire.handler.nodes.WhereaboutsApi;
+import io.milena.wire.handler.records.BatchInspector;
 import io.milena.wire.handler.records.ClosestReplica;
 import io.milena.wire.handler.records.DeleteRecordsHandler;
 import io.milena.wire.handler.records.DescribeProducersHandler;
@@ -96,7 +96,7 @@ final class Handlers {
     apis.add(new HttpAddressApi(httpAddress));
     apis.add(new BacklogApi(replicas));
     apis.add(quotaUses);
-    apis.add(new SchemaAppendApi(replicas));
+
     return apis;
   }
 
@@ -110,6 +110,7 @@ final class Handlers {
       GroupCoordinator groups,
       LeaderLookup lookup,
       Transactions transactions,
+      BatchInspector inspector,
       NodeLogDirectories directories,
       TokenHandlers.Settings tokens,
       Clock clock) {
@@ -121,7 +122,7 @@ final class Handlers {
             clock,
             new SecureRandom());
     List<ApiHandler> handlers = new ArrayList<>();
-    handlers.add(new ProduceHandler(lookup, transactions.gate()));
+    handlers.add(new ProduceHandler(lookup, transactions.gate(), inspector));
     handlers.add(
         new FetchHandler(
             lookup,

@@ -20,6 +20,7 @@ import io.milena.replication.actor.LocalReplicas;
 import io.milena.wire.KafkaServer;
 import io.milena.wire.handler.ApiHandler;
 import io.milena.wire.peer.PeerCalls;
+import io.milena.wire.schema.SchemaRegistry;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -73,6 +74,7 @@ public final class Node {
       LocalReplicas replicas,
       Replication replication,
       PeerCalls peers,
+      SchemaRegistry schemas,
       List<ApiHandler> apis,
       KafkaServer server,
       ListenerSettings listeners,
@@ -275,6 +277,7 @@ public final class Node {
     life.watch().close();
     life.replication().close();
     life.peers().close();
+    life.schemas().close();
     life.http().stop();
     await(life.server().stop(0), "closing connections");
     life.replicas().close((closed, of) -> LOG.debug("closed {} of {} logs", closed, of));
@@ -310,6 +313,7 @@ public final class Node {
     life.http().stop();
     life.replication().close();
     life.peers().close();
+    life.schemas().close();
     await(life.server().stop(DRAIN_TIMEOUT_MS), "closing connections");
     life.replicas().close((closed, of) -> LOG.debug("closed {} of {} logs", closed, of));
     life.system().terminate();

@@ -50,6 +50,8 @@ public final class NodeLogging extends LogbackServiceProvider {
     // Who was refused what, and who has changed what.
     context.getLogger("milena").setLevel(Level.INFO);
     context.getLogger("org.apache.kafka").setLevel(Level.ERROR);
+    // What is wrong with a JSON Schema is told to the client that uses it.
+    context.getLogger("com.networknt").setLevel(Level.OFF);
     // What is wrong with certificates is said in one line, by who asked for them.
     context.getLogger("org.apache.kafka.common.security.ssl").setLevel(Level.OFF);
     // Lines about nodes that are stopped or slow, every second or two; the metadata leader says it.

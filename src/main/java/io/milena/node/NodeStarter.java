@@ -85,6 +85,7 @@ import io.milena.wire.handler.nodes.QuotaUsesApi;
 import io.milena.wire.handler.security.TokenHandlers;
 import io.milena.wire.login.ClusterCredentials;
 import io.milena.wire.login.Credentials;
+import io.milena.wire.schema.SchemaRegistry;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -308,6 +309,7 @@ final class NodeStarter {
             producerIds,
             nodes,
             clock);
+    SchemaRegistry schemas = new SchemaRegistry(nodeId, metadata, replicas, nodes, clock);
     List<ApiHandler> apis =
         Handlers.ofClients(
             config,
@@ -318,9 +320,11 @@ final class NodeStarter {
             groups,
             lookup,
             transactions,
+            schemas.validation(),
             new NodeLogDirectories(directories, replicas),
             tokens,
             clock);
+    schemas.readBy(apis);
     HttpListener http = new HttpListener(config);
     RollCall rollCall =
         new RollCall(
@@ -344,6 +348,7 @@ final class NodeStarter {
             http::address,
             rollCall,
             new QuotaUsesApi(quotas, clock));
+    apisOfNodes.addAll(schemas.apis());
     if (config.isSecured()) {
       apisOfNodes.add(joinApi(metadata, tokens));
     }
@@ -397,7 +402,8 @@ final class NodeStarter {
       if (config.http().port() >= 0) {
         http.bind(
             system,
-            httpNode(metadata, replicas, apis, authorizer, credentials, nodes, server, ready),
+            httpNode(
+                metadata, replicas, apis, authorizer, credentials, schemas, nodes, server, ready),
             kafka.settings().ofClients().reached().host());
       }
       LogRecovery.run(replicas, data, starting);
@@ -444,6 +450,7 @@ final class NodeStarter {
           replicas,
           replication,
           transactions.peers(),
+          schemas,
           apis,
           server,
           kafka.settings(),
@@ -457,6 +464,7 @@ final class NodeStarter {
       http.stop(); // else its port is taken when the node tries again
       replication.close();
       transactions.peers().close();
+      schemas.close();
       server.stop(0).join();
       replicas.abandon();
       throw failure;
@@ -544,6 +552,7 @@ final class NodeStarter {
       List<ApiHandler> apis,
       Authorizer authorizer,
       Credentials credentials,
+      SchemaRegistry schemas,
       PrivateClient nodes,
       KafkaServer server,
       AtomicBoolean ready) {
@@ -564,6 +573,7 @@ final class NodeStarter {
         },
         server::metrics,
         () -> LoadInfo.of(metadata.image(), clusterLoad.bySet()),
+        schemas::store,
         nodes,
         clock);
   }

@@ -249,13 +249,16 @@ public record Registry(
     return Optional.ofNullable(ids(context).byId().get(id));
   }
 
-  /** The schema that a key or value names; by a GUID, from any context, the default one first. */
+  /** The schema that a key or value names. */
   public Optional<Known> schema(Envelope envelope) {
     UUID guid = envelope.guid();
-    return guid == null
-        ? schema(Subjects.DEFAULT_CONTEXT, envelope.id())
-        : Optional.ofNullable(ids(guid).firstEntry())
-            .flatMap(first -> schema(first.getKey(), first.getValue()));
+    return guid == null ? schema(Subjects.DEFAULT_CONTEXT, envelope.id()) : schema(guid);
+  }
+
+  /** The schema with a GUID, from any context, the default one first. */
+  public Optional<Known> schema(UUID guid) {
+    return Optional.ofNullable(ids(guid).firstEntry())
+        .flatMap(first -> schema(first.getKey(), first.getValue()));
   }
 
   /** The id that a GUID's schema has in each context that has it. */
@@ -280,6 +283,23 @@ public record Registry(
   public List<SchemaVersion> versions(String subject, boolean withDeleted) {
     Collection<SchemaVersion> all = subjects.getOrDefault(subject, TreePMap.empty()).values();
     return all.stream().filter(each -> withDeleted || !each.isDeleted()).toList();
+  }
+
+  /**
+   * The newest version, deleted or not, in which a subject, or the one that it is an alias of, has
+   * a schema.
+   */
+  public Optional<SchemaVersion> versionOf(String subject, Known schema) {
+    return versions(meant(subject), true).reversed().stream()
+        .filter(each -> each.id() == schema.id() && each.content().hasSameText(schema.content()))
+        .findFirst();
+  }
+
+  /** The subject that a name stands for: itself, unless it is configured as an alias. */
+  public String meant(String subject) {
+    ObjectNode config = configs.get(subject);
+    String alias = config == null ? "" : config.path("alias").asText("");
+    return alias.isEmpty() ? subject : Subjects.within(Subjects.context(subject), alias);
   }
 
   /** The newest version that is not deleted. */

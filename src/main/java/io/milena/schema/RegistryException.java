@@ -57,6 +57,18 @@ public final class RegistryException extends RuntimeException {
   /** No name of a subject. */
   public static final int INVALID_SUBJECT = 42208;
 
+  /** The schema, or all of them together, would be too large. */
+  public static final int TOO_LARGE = 42209;
+
+  /** The context still has subjects. */
+  public static final int CONTEXT_NOT_EMPTY = 42211;
+
+  /** The log cannot be written to. */
+  public static final int STORE_FAILED = 50001;
+
+  /** Too much is asked at once. */
+  public static final int BUSY = 503;
+
   private static final long serialVersionUID = 1;
 
   private final int code;

@@ -399,7 +399,7 @@ final class Connection {
                     " is for nodes that join, whose user needs the right to ClusterAction, which "
                         + principal
                         + " has not";
-                case ANYBODY -> throw new IllegalStateException("nobody is refused");
+                case USER, ANYBODY -> throw new IllegalStateException("nobody is refused");
               });
     }
     if (version < api.minVersion() || version > api.maxVersion()) {
@@ -436,7 +436,7 @@ final class Connection {
           case CLIENT -> may(AclOperation.DESCRIBE);
           // It is told the cluster's secret, and who knows that may do everything.
           case NEWCOMER -> may(AclOperation.CLUSTER_ACTION);
-          case ANYBODY -> true;
+          case USER, ANYBODY -> true;
         };
   }
 

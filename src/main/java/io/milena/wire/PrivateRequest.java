@@ -1,25 +1,42 @@
 package io.milena.wire;
 
+import io.milena.security.Authorizer;
+import io.milena.wire.handler.Caller;
 import io.milena.wire.handler.MalformedFrameException;
 import io.milena.wire.handler.PrivateAnswer;
 import io.milena.wire.handler.PrivateApi;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.security.auth.KafkaPrincipal;
 
 /** A request of one of Milena's own APIs. Nothing of its bytes is held once it is started. */
-final class PrivateRequest extends InFlightRequest<PrivateAnswer> {
+final class PrivateRequest extends InFlightRequest<PrivateAnswer> implements Caller {
   /** Key, version and correlation id. */
   static final int HEADER_BYTES = 2 + 2 + 4;
 
   final PrivateApi api;
   final short version;
   final int correlationId;
+  private final KafkaPrincipal principal;
+  private final Authorizer authorizer;
 
   PrivateRequest(Connection connection, PrivateApi api, short version, int correlationId) {
     super(connection);
     this.api = api;
     this.version = version;
     this.correlationId = correlationId;
+    this.principal = connection.principal;
+    this.authorizer = connection.authorizer;
+  }
+
+  @Override
+  public KafkaPrincipal principal() {
+    return principal;
+  }
+
+  @Override
+  public Authorizer authorizer() {
+    return authorizer;
   }
 
   void start(ByteBuffer body) throws MalformedFrameException {

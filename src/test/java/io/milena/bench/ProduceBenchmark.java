@@ -85,7 +85,8 @@ public class ProduceBenchmark {
     handler =
         new ProduceHandler(
             new LeaderLookup(1, new NoMetadata(), new OneReplica(log)),
-            (_, _) -> CompletableFuture.completedFuture(Errors.INVALID_TXN_STATE));
+            (_, _) -> CompletableFuture.completedFuture(Errors.INVALID_TXN_STATE),
+            null);
     MemoryRecords batch = BenchmarkBatches.batch(Compression.NONE, 1, 100, NOW_MS);
     TopicProduceData topic = new TopicProduceData().setName(TOPIC);
     for (int i = 0; i < partitions; i++) {

@@ -2,6 +2,7 @@ package io.milena.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.cli.schemas.Decoding;
 import io.milena.node.TestNode;
 import io.milena.node.certificates.ClientProperties;
 import io.milena.node.certificates.NodeCertificates;
@@ -15,14 +16,23 @@ import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ScramCredentialInfo;
+import org.apache.kafka.clients.admin.ScramMechanism;
+import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine;
 
 /** {@code certs}, {@code token} and what commands ask of nodes, where the node is secured. */
 @Timeout(120)
@@ -67,6 +77,69 @@ class SecuredNodeCommandsTest {
   void commandsLogInForWhatOnlyMilenasNodesTell() {
     assertThat(run(ExitCode.OK, "cluster" + ofNode()))
         .containsPattern("1  127.0.0.1:[0-9]+ +- +live +leader +0 +[0-9.]+ ");
+  }
+
+  @Test
+  void recordsGoByTheirSchemaWithTheLoginAndTheRightsThatOneHas() throws Exception {
+    Files.writeString(
+        directory.resolve("item.proto"), "syntax = \"proto3\"; message Item { string name = 1; }");
+    Path schema =
+        Files.writeString(
+            directory.resolve("order.proto"),
+            "syntax = \"proto3\"; import \"item.proto\"; message Other {} message Order { Item item"
+                + " = 1; }");
+    Path key = Files.writeString(directory.resolve("key.avsc"), "\"long\"");
+    Path lines =
+        Files.writeString(
+            directory.resolve("orders"), "7={\"item\":{\"name\":\"tea\"}}\n8={\"itme\":1}\n");
+    run(
+        ExitCode.OK,
+        "topics create orders --partitions 1 --config milena.value.payload.validation=true"
+            + ofNode());
+    assertThat(run(ExitCode.USAGE, "produce orders " + lines + ofNode()))
+        .contains("names no schema");
+    assertThat(
+            run(
+                ExitCode.USAGE,
+                "produce orders %s --key-separator== --key-schema %s --schema %s --reference item.proto --message Order"
+                        .formatted(lines, key, schema)
+                    + ofNode()))
+        .contains("line 2: the value does not go with schema", "itme", "produced 1 record");
+
+    Connection owner = CommandLine.populateCommand(new Connection(), ofNode().strip().split(" "));
+    ConsumerRecord<byte[], byte[]> record;
+    try (KafkaConsumer<byte[], byte[]> consumer =
+            owner.consumer(Map.of("auto.offset.reset", "earliest"));
+        Admin admin = owner.admin()) {
+      consumer.assign(List.of(new TopicPartition("orders", 0)));
+      record = consumer.poll(Duration.ofSeconds(60)).iterator().next();
+      admin
+          .alterUserScramCredentials(
+              List.of(
+                  new UserScramCredentialUpsertion(
+                      "eve",
+                      new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_256, 4096),
+                      "secret")))
+          .all()
+          .get();
+    }
+    List<String> warnings = new ArrayList<>();
+    ConsumerRecord<byte[], byte[]> decoded =
+        new Decoding(owner, "orders", warnings::add).apply(record);
+    assertThat(decoded.key()).asString().isEqualTo("7");
+    assertThat(decoded.value()).asString().isEqualTo("{\"item\":{\"name\":\"tea\"}}");
+
+    Connection eve =
+        CommandLine.populateCommand(
+            new Connection(),
+            "--bootstrap=" + node.bootstrap(),
+            "--command-config=" + data.resolve(ClientProperties.NAME),
+            "-Xsasl.mechanism=SCRAM-SHA-256",
+            "-Xsasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required"
+                + " username=eve password=secret;");
+    assertThat(new Decoding(eve, "orders", warnings::add).apply(record).value())
+        .isEqualTo(record.value());
+    assertThat(warnings).hasSize(2).allMatch(each -> each.contains("no right to DESCRIBE"));
   }
 
   @Test

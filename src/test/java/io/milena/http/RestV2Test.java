@@ -182,7 +182,7 @@ class RestV2Test {
             http.send(
                     "POST",
                     "/topics/strict",
-                    "application/vnd.kafka.avro.v2+json",
+                    "application/vnd.kafka.thrift.v2+json",
                     "{\"records\":[{\"value\":1}]}")
                 .statusCode())
         .isEqualTo(415);

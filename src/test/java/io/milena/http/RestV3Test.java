@@ -329,7 +329,7 @@ class RestV3Test {
     for (String line : answer.body().lines().toList()) {
       codes.add(Answers.JSON.readTree(line).path("error_code").asInt());
     }
-    assertThat(codes).containsExactly(400, 40403, 42206, 200);
+    assertThat(codes).containsExactly(400, 40403, 40401, 200);
     ConsumerRecord<String, String> record = read("refused", 1).getFirst();
     assertThat(record.value()).isEqualTo("b");
     assertThat(record.timestamp()).isEqualTo(1767225600000L);

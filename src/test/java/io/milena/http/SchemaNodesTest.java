@@ -29,6 +29,8 @@ class SchemaNodesTest {
   private void start(Path directory, Map<String, String> more) {
     Map<String, String> settings = new HashMap<>(more);
     settings.put("milena.http", "127.0.0.1:0");
+    // A node that a busy machine has fenced comes back at another port.
+    settings.put("milena.cluster.silence.timeout", "20 s");
     TestNode node = TestNode.start(directory, settings);
     nodes.add(node);
     clients.add(new HttpClients(node.http()));

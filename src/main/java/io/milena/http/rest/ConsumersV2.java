@@ -19,11 +19,11 @@ import io.milena.http.group.GroupMember;
 import io.milena.http.group.GroupMembers;
 import io.milena.http.group.Groups;
 import io.milena.http.group.Groups.Committed;
+import io.milena.http.schema.RecordDecoder;
 import io.milena.http.stream.Feed;
 import io.milena.http.stream.Feeds;
 import io.milena.metadata.image.TopicImage;
 import java.net.URLEncoder;
-import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
@@ -46,7 +46,6 @@ import java.util.regex.PatternSyntaxException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AclOperation;
-import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.jspecify.annotations.Nullable;
@@ -525,7 +524,7 @@ public final class ConsumersV2 {
 
   private CompletionStage<HttpResponse> records(
       Exchange exchange, ConsumerInstance instance, String type) {
-    EmbeddedFormat format = instance.format;
+
     String accept = exchange.header("Accept").orElse("*/*");
     if (accept.startsWith("application/vnd.kafka.")
         && !accept.contains(type)
@@ -539,50 +538,21 @@ public final class ConsumersV2 {
     }
     OptionalLong timeout = atMost(TIMEOUT_MS_MAX, exchange, "timeout");
     long bytes = atMost(RECORDS_BYTES_MAX, exchange, "max_bytes").orElse(RECORDS_BYTES);
-    return instance
-        .poll(
-            timeout.isPresent() ? timeout : instance.timeoutMs,
-            Math.toIntExact(bytes),
-            node.clock().monotonicNanos(),
-            exchange.socket().gone(),
-            (partition, record) -> element(format, partition, record))
+    PolledRecords polled =
+        new PolledRecords(instance.format, new RecordDecoder(node.schemas()), exchange.client());
+    return polled
+        .ready()
+        .thenCompose(_ ->
+            instance.poll(
+                timeout.isPresent() ? timeout : instance.timeoutMs,
+                Math.toIntExact(bytes),
+                node.clock().monotonicNanos(),
+                exchange.socket().gone(),
+                polled::element))
         .thenApply(records -> {
           ArrayNode all = Answers.JSON.createArrayNode();
           all.addAll(records);
           return Answers.json(200, ContentTypes.parse(type), all);
         });
-  }
-
-  private static ObjectNode element(
-      EmbeddedFormat format, TopicPartition partition, Record record) {
-    ObjectNode element = Answers.object().put("topic", partition.topic());
-    for (String part : List.of("key", "value")) {
-      JsonNode encoded = format.encode(array(part.equals("key") ? record.key() : record.value()));
-      if (encoded == null) {
-        throw notJson(part, partition, record.offset());
-      }
-      element.set(part, encoded);
-    }
-    return element.put("partition", partition.partition()).put("offset", record.offset());
-  }
-
-  private static HttpFailure notJson(String part, TopicPartition partition, long offset) {
-    return new HttpFailure(
-        500,
-        50002,
-        ("the %s of the record at offset %d of %s is not JSON: read it with a consumer of format"
-                + " binary, or go on behind it: POST {\"offsets\": [{\"topic\": \"%s\","
-                + " \"partition\": %d, \"offset\": %d}]} to this consumer's /positions")
-            .formatted(
-                part, offset, partition, partition.topic(), partition.partition(), offset + 1));
-  }
-
-  private static byte @Nullable [] array(@Nullable ByteBuffer bytes) {
-    if (bytes == null) {
-      return null;
-    }
-    byte[] copy = new byte[bytes.remaining()];
-    bytes.duplicate().get(copy);
-    return copy;
   }
 }

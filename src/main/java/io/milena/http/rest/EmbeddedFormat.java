@@ -8,22 +8,43 @@ import io.milena.http.Exchange;
 import io.milena.http.HttpFailure;
 import io.milena.http.JsonDocument;
 import java.util.Base64;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** How keys and values stand in the JSON of version 2, and of version 1 before it. */
 enum EmbeddedFormat {
   /** Base64. */
-  BINARY("application/vnd.kafka.binary.v2+json"),
+  BINARY("application/vnd.kafka.binary.v2+json", null),
   /** As JSON, which is what is written, too. */
-  JSON("application/vnd.kafka.json.v2+json");
+  JSON("application/vnd.kafka.json.v2+json", null),
+  /** In Avro's JSON encoding; written as Confluent's serializers do, like the next two. */
+  AVRO("application/vnd.kafka.avro.v2+json", "AVRO"),
+  JSONSCHEMA("application/vnd.kafka.jsonschema.v2+json", "JSON"),
+  PROTOBUF("application/vnd.kafka.protobuf.v2+json", "PROTOBUF");
 
   /** What clients of version 1 send, too: it is the binary format. */
   private static final String FIRST_DEFAULT = "application/vnd.kafka.v1+json";
 
   private final String mediaType;
 
-  EmbeddedFormat(String mediaType) {
+  private final @Nullable String schemaType;
+
+  EmbeddedFormat(String mediaType, @Nullable String schemaType) {
     this.mediaType = mediaType;
+    this.schemaType = schemaType;
+  }
+
+  /** What the registry calls its schemas; null where it has none. */
+  @Nullable String schemaType() {
+    return schemaType;
+  }
+
+  /** The one for schemas of a type. */
+  static EmbeddedFormat ofSchemas(String type) {
+    return Stream.of(values())
+        .filter(each -> type.equals(each.schemaType))
+        .findFirst()
+        .orElse(BINARY);
   }
 
   String mediaType() {
@@ -40,9 +61,16 @@ enum EmbeddedFormat {
     return switch (name) {
       case "binary", "" -> BINARY;
       case "json" -> JSON;
+      case "avro" -> AVRO;
+      case "jsonschema" -> JSONSCHEMA;
+      case "protobuf" -> PROTOBUF;
       default ->
           throw new HttpFailure(
-              422, 42204, "Invalid consumer configuration: format is binary or json, not " + name);
+              422,
+              42204,
+              "Invalid consumer configuration: format is binary, json, avro, jsonschema or"
+                  + " protobuf, not "
+                  + name);
     };
   }
 
@@ -50,18 +78,18 @@ enum EmbeddedFormat {
   static EmbeddedFormat ofBody(Exchange exchange) {
     MediaType type = exchange.request().entity().getContentType().mediaType();
     String name = type.mainType() + "/" + type.subType();
-    if (name.equals(JSON.mediaType) || name.equals(JSON.firstMediaType())) {
-      return JSON;
+    for (EmbeddedFormat each : values()) {
+      if (name.equals(each.mediaType) || name.equals(each.firstMediaType())) {
+        return each;
+      }
     }
-    if (name.equals(BINARY.mediaType)
-        || name.equals(BINARY.firstMediaType())
-        || name.equals(FIRST_DEFAULT)) {
+    if (name.equals(FIRST_DEFAULT)) {
       return BINARY;
     }
     throw new HttpFailure(
         415,
         415,
-        "Content-Type is %s: send %s, or %s with Base64"
+        "Content-Type is %s: send %s, or %s with Base64, or the like for avro, jsonschema or protobuf"
             .formatted(name, JSON.mediaType, BINARY.mediaType));
   }
 

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import io.milena.http.HttpFailure;
 import io.milena.http.produce.Produced;
 import io.milena.notation.NewRecord;
+import io.milena.schema.SchemaVersion;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Instant;
@@ -33,8 +34,8 @@ final class ReceiptsV3 {
     json.writeStringField("timestamp", text(outcome.timestampMs()));
     NewRecord record = sent.record();
     if (record != null) {
-      part("key", sent.keyType(), record.key());
-      part("value", sent.valueType(), record.value());
+      part("key", sent.key(), record.key());
+      part("value", sent.value(), record.value());
     }
   }
 
@@ -47,11 +48,17 @@ final class ReceiptsV3 {
     json.writeStringField("message", failure.getMessage());
   }
 
-  private void part(String field, @Nullable String type, @Nullable ByteBuffer bytes)
+  private void part(String field, SentV3.@Nullable Form form, @Nullable ByteBuffer bytes)
       throws IOException {
-    if (type != null) {
+    if (form != null) {
       json.writeObjectFieldStart(field);
-      json.writeStringField("type", type);
+      json.writeStringField("type", form.type());
+      SchemaVersion schema = form.schema();
+      if (schema != null) {
+        json.writeStringField("subject", schema.subject());
+        json.writeNumberField("schema_id", schema.id());
+        json.writeNumberField("schema_version", schema.version());
+      }
       json.writeNumberField("size", bytes == null ? 0 : bytes.remaining());
       json.writeEndObject();
     }

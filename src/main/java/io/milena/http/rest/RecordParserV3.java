@@ -7,6 +7,7 @@ import io.milena.notation.InputException;
 import io.milena.notation.JsonKey;
 import io.milena.notation.NewRecord;
 import io.milena.notation.SentJson;
+import io.milena.wire.schema.SchemaChoice;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -15,6 +16,7 @@ import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.Set;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.internals.RecordHeader;
 import org.jspecify.annotations.Nullable;
@@ -30,7 +32,16 @@ final class RecordParserV3 {
   private static final List<String> FIELDS =
       List.of("key", "value", "partition_id", "timestamp", "headers", "id");
 
-  private static final List<String> PART_FIELDS = List.of("type", "data");
+  private static final List<String> PART_FIELDS =
+      List.of(
+          "type",
+          "data",
+          "schema",
+          "schema_id",
+          "schema_version",
+          "subject",
+          "subject_name_strategy");
+  private static final Set<String> WITH_SCHEMA = Set.of("AVRO", "JSONSCHEMA", "PROTOBUF");
   private static final List<String> HEADER_FIELDS = List.of("name", "value");
 
   /** Of one record. */
@@ -48,7 +59,7 @@ final class RecordParserV3 {
   private int seen;
 
   /** A key or a value. */
-  private record Part(String type, @Nullable ByteBuffer bytes) {}
+  private record Part(SentV3.Form form, @Nullable ByteBuffer bytes) {}
 
   private RecordParserV3(JsonParser json, byte[] source, boolean inBatch) {
     this.json = json;
@@ -77,26 +88,10 @@ final class RecordParserV3 {
         ? new SentV3(
             id,
             new NewRecord(partition, timestamp, bytes(key), bytes(value), headers),
-            key == null ? null : key.type(),
-            value == null ? null : value.type(),
+            key == null ? null : key.form(),
+            value == null ? null : value.form(),
             null)
-        : new SentV3(id, null, null, null, failure(refused));
-  }
-
-  private static HttpFailure failure(InputException refused) {
-    return refused instanceof SchemaNeeded needed
-        ? new HttpFailure(422, 42206, String.valueOf(needed.getMessage()))
-        : HttpFailure.of(refused);
-  }
-
-  /** Data that only a schema registry could make bytes of. */
-  private static final class SchemaNeeded extends InputException {
-
-    private static final long serialVersionUID = 1;
-
-    SchemaNeeded(String why) {
-      super(why + ": BINARY, STRING and JSON are known here, there is no schema registry");
-    }
+        : new SentV3(id, null, null, null, HttpFailure.of(refused));
   }
 
   private static @Nullable ByteBuffer bytes(@Nullable Part part) {
@@ -110,8 +105,8 @@ final class RecordParserV3 {
         Part sent = part(field, token);
         // Partitions and compaction go by its bytes.
         key =
-            sent != null && sent.bytes() != null && sent.type().equals(JSON)
-                ? new Part(JSON, JsonKey.of(sent.bytes()))
+            sent != null && sent.bytes() != null && sent.form().type().equals(JSON)
+                ? new Part(sent.form(), JsonKey.of(sent.bytes()))
                 : sent;
       }
       case "value" -> value = part(field, token);
@@ -197,7 +192,8 @@ final class RecordParserV3 {
       throw new InputException(
           what + " is an object such as {\"type\": \"STRING\", \"data\": \"...\"}");
     }
-    String type = JSON;
+    String type = null;
+    SchemaFields schema = new SchemaFields(what.equals("key"));
     ByteBuffer data = null;
     String text = null;
     boolean isGiven = false;
@@ -215,21 +211,30 @@ final class RecordParserV3 {
         }
         case "data" -> {
           data = of == JsonToken.VALUE_NULL ? null : SentJson.raw(json, source);
-          text = of == JsonToken.VALUE_STRING && !type.equals(JSON) ? json.getText() : null;
+          text =
+              of == JsonToken.VALUE_STRING && type != null && !type.equals(JSON)
+                  ? json.getText()
+                  : null;
           isGiven = true;
         }
-        case "schema", "schema_id", "schema_version", "subject", "subject_name_strategy" -> {
-          if (of != JsonToken.VALUE_NULL) {
-            throw new SchemaNeeded(what + " has a " + field);
-          }
-        }
-        default -> throw SentJson.unknown(field);
+        default -> schema.take(field, json);
       }
     }
     if (!isGiven) {
       throw new InputException(what + " has no data: for none, say \"data\": null");
     }
-    return new Part(type, data == null ? null : decoded(what, type, data, text));
+    if (type == null ? !schema.isEmpty() : WITH_SCHEMA.contains(type)) {
+      SchemaChoice choice =
+          schema.choice(type == null ? null : EmbeddedFormat.valueOf(type).schemaType());
+      return new Part(new SentV3.Form(JSON, choice, null), data);
+    }
+    String plain = type == null ? JSON : type;
+    if (!schema.isEmpty()) {
+      throw new InputException(
+          "%s is of type %s, which has no schema".formatted(what, SentJson.shown(plain)));
+    }
+    return new Part(
+        new SentV3.Form(plain, null, null), data == null ? null : decoded(what, plain, data, text));
   }
 
   /**
@@ -243,7 +248,10 @@ final class RecordParserV3 {
           ByteBuffer.wrap(
               (text == null ? text(data, "a string") : text).getBytes(StandardCharsets.UTF_8));
       case "BINARY" -> ByteBuffer.wrap(base64(text == null ? text(data, "a base64 string") : text));
-      default -> throw new SchemaNeeded(what + " is of type " + SentJson.shown(type));
+      default ->
+          throw new InputException(
+              "%s is of type %s: say BINARY, STRING, JSON, AVRO, JSONSCHEMA or PROTOBUF"
+                  .formatted(what, SentJson.shown(type)));
     };
   }
 

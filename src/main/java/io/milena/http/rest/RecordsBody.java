@@ -8,6 +8,7 @@ import io.milena.notation.InputException;
 import io.milena.notation.JsonKey;
 import io.milena.notation.NewRecord;
 import io.milena.notation.SentJson;
+import io.milena.wire.schema.SchemaChoice;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -31,10 +32,15 @@ final class RecordsBody {
 
   private static final List<String> FIELDS = List.of("key", "value", "partition", "timestamp");
 
+  private static final int KEY_SCHEMA_MISSING = 42201;
+  private static final int VALUE_SCHEMA_MISSING = 42202;
+
   private final Body body;
   private final EmbeddedFormat format;
   private final OptionalInt partition;
   private final JsonParser json;
+  private final SchemaFields keys = new SchemaFields(true);
+  private final SchemaFields values = new SchemaFields(false);
 
   private RecordsBody(Body body, EmbeddedFormat format, OptionalInt partition) throws IOException {
     this.body = body;
@@ -50,11 +56,12 @@ final class RecordsBody {
    * @throws HttpFailure 400 for what is no JSON, 422 for what is no list of records, 413 and 503
    *     for too many of them
    */
-  static List<NewRecord> parse(Body body, EmbeddedFormat format, OptionalInt partition) {
+  static SentV2 parse(Body body, EmbeddedFormat format, OptionalInt partition) {
     try {
       RecordsBody parsing = new RecordsBody(body, format, partition);
       try (JsonParser _ = parsing.json) {
-        return parsing.records();
+        List<NewRecord> records = parsing.records();
+        return new SentV2(records, parsing.choice(records, true), parsing.choice(records, false));
       }
     } catch (IOException wrong) {
       throw SentJson.notJson("the body", wrong);
@@ -82,9 +89,8 @@ final class RecordsBody {
             records.add(record);
           }
         }
-        // Of use with Avro and the like only; beside others the REST Proxy ignores them, too.
-        case "key_schema", "key_schema_id", "value_schema", "value_schema_id" ->
-            json.skipChildren();
+        case "key_schema", "key_schema_id" -> schema(keys, field);
+        case "value_schema", "value_schema_id" -> schema(values, field);
         default -> throw unknown(field);
       }
     }
@@ -93,6 +99,31 @@ final class RecordsBody {
       throw notRecords();
     }
     return records;
+  }
+
+  private void schema(SchemaFields part, String field) throws IOException {
+    if (format.schemaType() == null) {
+      // Beside other formats the REST Proxy ignores them, too.
+      json.skipChildren();
+    } else {
+      part.take(field.substring(field.indexOf('_') + 1), json);
+    }
+  }
+
+  private @Nullable SchemaChoice choice(List<NewRecord> records, boolean isKey) {
+    SchemaFields part = isKey ? keys : values;
+    if (!part.isEmpty()) {
+      return part.choice(format.schemaType());
+    }
+    if (format.schemaType() != null
+        && records.stream().anyMatch(each -> (isKey ? each.key() : each.value()) != null)) {
+      throw new HttpFailure(
+          422,
+          isKey ? KEY_SCHEMA_MISSING : VALUE_SCHEMA_MISSING,
+          "Request includes %1$ss but does not include %1$s schema: send %1$s_schema or %1$s_schema_id"
+              .formatted(isKey ? "key" : "value"));
+    }
+    return null;
   }
 
   private static HttpFailure notRecords() {
@@ -127,7 +158,7 @@ final class RecordsBody {
       switch (field) {
         case "key" -> {
           ByteBuffer data = data("key");
-          key = data == null || format != EmbeddedFormat.JSON ? data : JsonKey.of(data);
+          key = data == null || format == EmbeddedFormat.BINARY ? data : JsonKey.of(data);
         }
         case "value" -> value = data("value");
         case "partition" -> own = partition(json, field);
@@ -159,7 +190,7 @@ final class RecordsBody {
     if (token == JsonToken.VALUE_NULL) {
       return null;
     }
-    if (format == EmbeddedFormat.JSON) {
+    if (format != EmbeddedFormat.BINARY) {
       return SentJson.raw(json, body.bytes());
     }
     try {

@@ -23,6 +23,7 @@ import io.milena.http.produce.Produced;
 import io.milena.http.produce.RecordProducer;
 import io.milena.http.produce.Topics;
 import io.milena.http.produce.Waiting;
+import io.milena.http.schema.RecordEncoder;
 import io.milena.http.transport.HttpSocket;
 import io.milena.metadata.image.TopicImage;
 import io.milena.notation.NewRecord;
@@ -35,6 +36,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiFunction;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
@@ -108,16 +110,14 @@ public final class RecordsV3 {
           .thenApply(topic ->
               answer(
                   receipts(
-                      producer.of(exchange),
-                      topic,
-                      Source.single(ByteString.fromArrayUnsafe(body.bytes())))));
+                      exchange, topic, Source.single(ByteString.fromArrayUnsafe(body.bytes())))));
     }
     if (sent.isEmpty()) {
       throw new HttpFailure(422, 42206, "Payload error. The body is empty: send a record");
     }
     return topics
         .toWrite(exchange, name, TOPIC_NOT_FOUND)
-        .thenCompose(topic -> write(producer.of(exchange), topic, sent))
+        .thenCompose(topic -> write(exchange, topic, sent))
         .thenApply(receipts ->
             HttpResponse.create()
                 .withEntity(HttpEntities.create(ContentTypes.APPLICATION_JSON, receipts)));
@@ -128,7 +128,7 @@ public final class RecordsV3 {
     // The answer begins while the body is still coming.
     socket.bodyOpen(true);
     return answer(
-        receipts(producer.of(exchange), topic, exchange.request().entity().getDataBytes())
+        receipts(exchange, topic, exchange.request().entity().getDataBytes())
             .watchTermination((materialized, done) -> {
               done.whenComplete((_, _) -> socket.bodyOpen(false));
               return materialized;
@@ -153,7 +153,7 @@ public final class RecordsV3 {
   private record Written(ByteString receipts, long keptBytes) {}
 
   private <M> Source<ByteString, M> receipts(
-      RecordProducer own, TopicImage topic, Source<ByteString, M> body) {
+      Exchange exchange, TopicImage topic, Source<ByteString, M> body) {
     StreamedBody memory = bodies.streamed();
     return body.map(memory::came)
         .via(JsonFraming.objectScanner(Bodies.BODY_BYTES_MAX))
@@ -167,7 +167,7 @@ public final class RecordsV3 {
             1,
             batch -> {
               long keptBytes = batch.stream().mapToLong(Read::keptBytes).sum();
-              return write(own, topic, batch.stream().map(Read::sent).toList())
+              return write(exchange, topic, batch.stream().map(Read::sent).toList())
                   .thenApply(receipts -> new Written(receipts, keptBytes));
             })
         .map(written -> {
@@ -202,8 +202,19 @@ public final class RecordsV3 {
   }
 
   private CompletionStage<ByteString> write(
-      RecordProducer own, TopicImage topic, List<SentV3> sent) {
-    return outcomes(own, topic, sent).thenApply(outcomes -> receipts(topic, sent, outcomes));
+      Exchange exchange, TopicImage topic, List<SentV3> sent) {
+    return write(exchange, topic, sent, (encoded, outcomes) -> receipts(topic, encoded, outcomes));
+  }
+
+  private <T> CompletionStage<T> write(
+      Exchange exchange,
+      TopicImage topic,
+      List<SentV3> sent,
+      BiFunction<List<SentV3>, List<Produced>, T> answer) {
+    return SentV3.encode(sent, new RecordEncoder(node), exchange.client(), topic.name())
+        .thenCompose(encoded ->
+            outcomes(producer.of(exchange), topic, encoded)
+                .thenApply(outcomes -> answer.apply(encoded, outcomes)));
   }
 
   /** Writes those that are records, and says of each what became of it. */
@@ -263,14 +274,15 @@ public final class RecordsV3 {
           return topics
               .toWrite(exchange, name, TOPIC_NOT_FOUND)
               .thenCompose(topic ->
-                  outcomes(producer.of(exchange), topic, entries)
-                      .thenApply(outcomes ->
-                          HttpResponse.create()
-                              .withStatus(MULTI_STATUS)
-                              .withEntity(
-                                  HttpEntities.create(
-                                      ContentTypes.APPLICATION_JSON,
-                                      batch(topic, entries, outcomes)))));
+                  write(
+                      exchange,
+                      topic,
+                      entries,
+                      (encoded, outcomes) -> batch(topic, encoded, outcomes)))
+              .thenApply(answer ->
+                  HttpResponse.create()
+                      .withStatus(MULTI_STATUS)
+                      .withEntity(HttpEntities.create(ContentTypes.APPLICATION_JSON, answer)));
         });
   }
 

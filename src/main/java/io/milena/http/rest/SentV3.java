@@ -3,12 +3,19 @@ package io.milena.http.rest;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import io.milena.http.Body;
+import io.milena.http.Client;
 import io.milena.http.HttpFailure;
+import io.milena.http.schema.RecordEncoder;
 import io.milena.notation.NewRecord;
 import io.milena.notation.SentJson;
+import io.milena.schema.SchemaVersion;
+import io.milena.wire.schema.SchemaChoice;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,14 +23,14 @@ import org.jspecify.annotations.Nullable;
  *
  * @param id of an entry of a batch; empty when it has none
  * @param record null when it is refused
- * @param keyType what the client said it was, null without a key
+ * @param key what the client said it was, null without a key
  * @param refused null when it is a record
  */
 record SentV3(
     String id,
     @Nullable NewRecord record,
-    @Nullable String keyType,
-    @Nullable String valueType,
+    @Nullable Form key,
+    @Nullable Form value,
     @Nullable HttpFailure refused) {
 
   /**
@@ -36,6 +43,59 @@ record SentV3(
 
   /** Of one that is refused: the error. */
   private static final int REFUSED_BYTES = 500;
+
+  /**
+   * How a key or value is written.
+   *
+   * @param choice by which schema; null for none
+   * @param schema what that has come to, once the record is encoded
+   */
+  record Form(String type, @Nullable SchemaChoice choice, @Nullable SchemaVersion schema) {}
+
+  /** The same records, those that ask for schemas written by them, or refused. */
+  static CompletionStage<List<SentV3>> encode(
+      List<SentV3> all, RecordEncoder encoder, Client client, String topic) {
+    List<SchemaChoice> choices = new ArrayList<>();
+    for (SentV3 each : all) {
+      Optional.ofNullable(choice(each.key)).ifPresent(choices::add);
+      Optional.ofNullable(choice(each.value)).ifPresent(choices::add);
+    }
+    return choices.isEmpty()
+        ? CompletableFuture.completedFuture(all)
+        : encoder.with(
+            client,
+            topic,
+            choices,
+            schemas -> all.stream().map(each -> each.encode(schemas)).toList());
+  }
+
+  private SentV3 encode(RecordEncoder.Session schemas) {
+    try {
+      return record == null
+          ? this
+          : new SentV3(
+              id,
+              schemas.encode(record, choice(key), choice(value)),
+              resolved(key, schemas),
+              resolved(value, schemas),
+              null);
+    } catch (HttpFailure why) {
+      return new SentV3(id, null, null, null, why);
+    }
+  }
+
+  private static @Nullable SchemaChoice choice(@Nullable Form form) {
+    return form == null ? null : form.choice();
+  }
+
+  private static @Nullable Form resolved(@Nullable Form form, RecordEncoder.Session schemas) {
+    SchemaChoice choice = choice(form);
+    if (choice == null) {
+      return form;
+    }
+    SchemaVersion schema = schemas.version(choice);
+    return new Form(EmbeddedFormat.ofSchemas(schema.content().type()).name(), choice, schema);
+  }
 
   static SentV3 refused(HttpFailure why) {
     return new SentV3("", null, null, null, why);

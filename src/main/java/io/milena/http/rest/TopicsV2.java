@@ -17,13 +17,13 @@ import io.milena.http.PartitionOffsets;
 import io.milena.http.produce.Produced;
 import io.milena.http.produce.RecordProducer;
 import io.milena.http.produce.Topics;
+import io.milena.http.schema.RecordEncoder;
 import io.milena.metadata.config.EffectiveConfigs;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.PartitionImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
-import io.milena.notation.NewRecord;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -177,18 +177,22 @@ public final class TopicsV2 {
     return bodies
         .read(exchange)
         .thenCompose(body -> {
-          List<NewRecord> records = RecordsBody.parse(body, format, partition);
+          SentV2 sent = RecordsBody.parse(body, format, partition);
           return topics
               .toWrite(exchange, name, TOPIC_NOT_FOUND)
               .thenCompose(topic -> {
                 partition.ifPresent(each -> partition(topic, each));
-                return producer.of(exchange).produce(topic, records);
+                return sent.encode(new RecordEncoder(node), exchange.client(), name)
+                    .thenCompose(encoded ->
+                        producer
+                            .of(exchange)
+                            .produce(topic, encoded.records())
+                            .thenApply(outcomes -> answer(encoded, outcomes)));
               });
-        })
-        .thenApply(TopicsV2::answer);
+        });
   }
 
-  private static HttpResponse answer(List<Produced> outcomes) {
+  private static HttpResponse answer(SentV2.Encoded sent, List<Produced> outcomes) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream(64 + OUTCOME_BYTES * outcomes.size());
     try (JsonGenerator json = Answers.JSON.createGenerator((OutputStream) bytes)) {
       json.writeStartObject();
@@ -197,8 +201,8 @@ public final class TopicsV2 {
         write(json, outcome);
       }
       json.writeEndArray();
-      json.writeNullField("key_schema_id");
-      json.writeNullField("value_schema_id");
+      json.writeObjectField("key_schema_id", sent.keyId());
+      json.writeObjectField("value_schema_id", sent.valueId());
       json.writeEndObject();
     } catch (IOException impossible) {
       throw new IllegalStateException("writing to memory", impossible);

@@ -4,9 +4,12 @@ import io.milena.http.Client;
 import io.milena.schema.Registry;
 import io.milena.schema.payload.Envelope;
 import io.milena.schema.payload.InvalidPayloadException;
+import io.milena.wire.schema.SchemaStore;
+import io.milena.wire.schema.SubjectRights;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 import org.apache.kafka.common.header.Header;
 import org.jspecify.annotations.Nullable;
 
@@ -16,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RecordDecoder {
 
-  private final SchemaStore store;
+  private final Supplier<SchemaStore> store;
 
   /**
    * A key or value that was understood.
@@ -27,7 +30,10 @@ public final class RecordDecoder {
    */
   public record Decoded(int id, String type, String json) {}
 
-  public RecordDecoder(SchemaStore store) {
+  /**
+   * @param store asked for at the first need
+   */
+  public RecordDecoder(Supplier<SchemaStore> store) {
     this.store = store;
   }
 
@@ -36,7 +42,7 @@ public final class RecordDecoder {
    * itself. It never fails: where they cannot be read within seconds, records stay as they are.
    */
   public CompletionStage<Void> ready() {
-    return store.current().exceptionally(_ -> null);
+    return store.get().current().handleAsync((_, _) -> null);
   }
 
   /**
@@ -59,16 +65,14 @@ public final class RecordDecoder {
   }
 
   private Optional<Decoded> decode(Client client, Envelope envelope) {
-    Registry registry = store.known();
+    Registry registry = store.get().known();
     return registry
         .schema(envelope)
-        .filter(known ->
-            known.places().stream()
-                .anyMatch(each -> SchemaRequest.isVisible(client, each.subject())))
+        .filter(known -> SubjectRights.isVisible(client, known))
         .map(known ->
             new Decoded(
                 known.id(),
                 known.content().type(),
-                envelope.open(store.codecs().of(registry, known.content())).json()));
+                envelope.open(store.get().codecs().of(registry, known.content())).json()));
   }
 }

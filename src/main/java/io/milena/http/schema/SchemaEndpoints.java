@@ -18,6 +18,8 @@ import io.milena.schema.SchemaContent;
 import io.milena.schema.SchemaVersion;
 import io.milena.schema.Subjects;
 import io.milena.schema.type.ParsedSchema;
+import io.milena.wire.schema.SchemaStore;
+import io.milena.wire.schema.SubjectRights;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
@@ -28,9 +30,9 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.kafka.common.acl.AclOperation;
-import org.apache.kafka.common.resource.ResourceType;
 
 /**
  * Confluent's Schema Registry API. A subject needs the rights of the topic that it is named after.
@@ -39,13 +41,10 @@ public final class SchemaEndpoints {
 
   private static final int LISTED_MAX = 1_000;
 
-  /** What schemas may have of the heap. */
-  private static final int HEAP_PART = 8;
-
-  private final SchemaStore store;
+  private final Supplier<SchemaStore> store;
   private final Bodies bodies;
 
-  public SchemaEndpoints(SchemaStore store, Bodies bodies) {
+  public SchemaEndpoints(Supplier<SchemaStore> store, Bodies bodies) {
     this.store = store;
     this.bodies = bodies;
   }
@@ -126,17 +125,19 @@ public final class SchemaEndpoints {
   }
 
   private CompletionStage<HttpResponse> read(Function<Registry, ?> question) {
-    return store.read(question).thenApply(SchemaJson::response);
+    return store.get().read(question).thenApply(SchemaJson::response);
   }
 
   /** Another format has the schema parsed. */
   private <T> CompletionStage<T> ask(Exchange exchange, Function<Registry, T> question) {
-    return exchange.query("format").isPresent() ? store.work(question) : store.read(question);
+    return exchange.query("format").isPresent()
+        ? store.get().work(question)
+        : store.get().read(question);
   }
 
   private <T> CompletionStage<HttpResponse> change(
       Function<Registry, Decision<T>> decide, Function<T, ?> answer) {
-    return store.change(decide).thenApply(done -> SchemaJson.response(answer.apply(done)));
+    return store.get().change(decide).thenApply(done -> SchemaJson.response(answer.apply(done)));
   }
 
   // ---- subjects
@@ -149,7 +150,7 @@ public final class SchemaEndpoints {
             registry.subjects().keySet().stream()
                 .filter(each -> each.startsWith(prefix))
                 .filter(each -> isWanted(exchange, registry, each))
-                .filter(each -> SchemaRequest.isVisible(exchange.client(), each)),
+                .filter(each -> SubjectRights.isVisible(exchange.client(), each)),
             Integer.MAX_VALUE));
   }
 
@@ -227,23 +228,8 @@ public final class SchemaEndpoints {
     return bodies
         .object(exchange)
         .thenApply(Sent::of)
-        .thenCompose(sent ->
-            change(
-                registry -> withRoom(registry, new Registration(registry).register(subject, sent)),
-                new SchemaJson(exchange)::registered));
-  }
-
-  /** Every node has all schemas in its heap. */
-  private static <T> Decision<T> withRoom(Registry registry, Decision<T> decision) {
-    if (!decision.changes().isEmpty()
-        && registry.textLength() > Runtime.getRuntime().maxMemory() / HEAP_PART) {
-      throw new HttpFailure(
-          422,
-          42209,
-          "there are %d MB of schemas, all that this node's heap is to keep: delete some for good, or give it more heap"
-              .formatted(registry.textLength() >> 20));
-    }
-    return decision;
+        .thenCompose(sent -> store.get().register(exchange.client(), subject, sent))
+        .thenApply(version -> SchemaJson.response(new SchemaJson(exchange).registered(version)));
   }
 
   private CompletionStage<HttpResponse> find(Exchange exchange) {
@@ -252,9 +238,11 @@ public final class SchemaEndpoints {
         .object(exchange)
         .thenApply(Sent::of)
         .thenCompose(sent ->
-            store.work(registry ->
-                new Registration(registry)
-                    .find(subject, sent, SchemaRequest.flag(exchange, "deleted"))))
+            store
+                .get()
+                .work(registry ->
+                    new Registration(registry)
+                        .find(subject, sent, SchemaRequest.flag(exchange, "deleted"))))
         .thenApply(version -> SchemaJson.response(new SchemaJson(exchange).version(version)));
   }
 
@@ -286,7 +274,7 @@ public final class SchemaEndpoints {
                 exchange,
                 registry.subjects().keySet().stream()
                     .filter(each -> each.startsWith(prefix))
-                    .filter(each -> SchemaRequest.isVisible(exchange.client(), each))
+                    .filter(each -> SubjectRights.isVisible(exchange.client(), each))
                     .map(each -> registry.versions(each, SchemaRequest.withDeleted(exchange)))
                     .flatMap(
                         each -> each.stream().skip(latestOnly ? Math.max(0, each.size() - 1) : 0)),
@@ -304,20 +292,7 @@ public final class SchemaEndpoints {
 
   private static Registry.Known visible(
       Exchange exchange, Registry registry, String context, int id) {
-    Registry.Known known =
-        registry
-            .schema(context, id)
-            .orElseThrow(() ->
-                new RegistryException(
-                    RegistryException.SCHEMA_NOT_FOUND, "Schema %d not found".formatted(id)));
-    if (known.places().stream()
-        .noneMatch(each -> SchemaRequest.isVisible(exchange.client(), each.subject()))) {
-      String subject = known.places().iterator().next().subject();
-      exchange
-          .client()
-          .require(AclOperation.DESCRIBE, ResourceType.TOPIC, SchemaRequest.topic(subject));
-    }
-    return known;
+    return SubjectRights.visible(exchange.client(), registry.schema(context, id), id);
   }
 
   /** The ids of the schema that the path's GUID belongs to, by context. */
@@ -399,7 +374,7 @@ public final class SchemaEndpoints {
 
   private static Stream<SchemaVersion> places(Exchange exchange, Registry registry) {
     return known(exchange, registry).places().stream()
-        .filter(each -> SchemaRequest.isVisible(exchange.client(), each.subject()))
+        .filter(each -> SubjectRights.isVisible(exchange.client(), each.subject()))
         .map(each -> registry.version(each.subject(), Integer.toString(each.version()), true))
         .filter(each -> !each.isDeleted() || SchemaRequest.flag(exchange, "deleted"))
         .sorted(
@@ -411,7 +386,7 @@ public final class SchemaEndpoints {
         Stream.concat(
                 Stream.of(Subjects.DEFAULT_CONTEXT),
                 registry.subjects().keySet().stream()
-                    .filter(each -> SchemaRequest.isVisible(exchange.client(), each))
+                    .filter(each -> SubjectRights.isVisible(exchange.client(), each))
                     .map(Subjects::context))
             .distinct()
             .sorted()
@@ -445,7 +420,7 @@ public final class SchemaEndpoints {
     return bodies
         .object(exchange)
         .thenApply(Sent::of)
-        .thenCompose(sent -> store.work(registry -> reasons.apply(registry, sent)))
+        .thenCompose(sent -> store.get().work(registry -> reasons.apply(registry, sent)))
         .thenApply(found -> {
           ObjectNode answer = Answers.object().put("is_compatible", found.isEmpty());
           if (SchemaRequest.flag(exchange, "verbose")) {

@@ -1,14 +1,13 @@
 package io.milena.http.schema;
 
-import io.milena.http.Client;
 import io.milena.http.Exchange;
 import io.milena.schema.Subjects;
+import io.milena.wire.schema.SubjectRights;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.apache.kafka.common.acl.AclOperation;
-import org.apache.kafka.common.resource.ResourceType;
 
 /** What requests to the registry have in common: contexts, rights and parameters. */
 public final class SchemaRequest {
@@ -43,15 +42,6 @@ public final class SchemaRequest {
         Subjects.within(context(exchange), exchange.query("subject").orElse("")));
   }
 
-  /** By the usual strategy: {@code orders-value} is for the values of the topic {@code orders}. */
-  static String topic(String subject) {
-    return Subjects.plain(subject).replaceFirst("-(key|value)$", "");
-  }
-
-  static boolean isVisible(Client client, String subject) {
-    return client.allows(AclOperation.DESCRIBE, ResourceType.TOPIC, topic(subject));
-  }
-
   /** The subject in the path, if the client has a right; without one all subjects are meant. */
   static String subject(Exchange exchange, AclOperation operation) {
     if (!exchange.hasPath("subject")) {
@@ -61,11 +51,7 @@ public final class SchemaRequest {
       return Subjects.within(context(exchange), Subjects.ALL);
     }
     String subject = Subjects.within(context(exchange), exchange.path("subject"));
-    if (Subjects.plain(subject).isEmpty()) {
-      exchange.client().requireOnCluster(operation);
-    } else {
-      exchange.client().require(operation, ResourceType.TOPIC, topic(subject));
-    }
+    SubjectRights.require(exchange.client(), operation, subject);
     return subject;
   }
 

@@ -10,18 +10,20 @@ import io.milena.schema.Decision;
 import io.milena.schema.Registry;
 import io.milena.schema.RegistryException;
 import io.milena.schema.Subjects;
+import io.milena.wire.schema.SchemaStore;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.apache.kafka.common.acl.AclOperation;
 
 /** Compatibility levels and modes, of single subjects and of all. */
 final class SettingEndpoints {
 
-  private final SchemaStore store;
+  private final Supplier<SchemaStore> store;
   private final Bodies bodies;
 
-  SettingEndpoints(SchemaStore store, Bodies bodies) {
+  SettingEndpoints(Supplier<SchemaStore> store, Bodies bodies) {
     this.store = store;
     this.bodies = bodies;
   }
@@ -42,12 +44,12 @@ final class SettingEndpoints {
   }
 
   private CompletionStage<HttpResponse> read(Function<Registry, ?> question) {
-    return store.read(question).thenApply(SchemaJson::response);
+    return store.get().read(question).thenApply(SchemaJson::response);
   }
 
   private <T> CompletionStage<HttpResponse> change(
       Function<Registry, Decision<T>> decide, Function<T, ?> answer) {
-    return store.change(decide).thenApply(done -> SchemaJson.response(answer.apply(done)));
+    return store.get().change(decide).thenApply(done -> SchemaJson.response(answer.apply(done)));
   }
 
   private CompletionStage<HttpResponse> compatibility(Exchange exchange) {

@@ -2,15 +2,12 @@ package io.milena.http.stream;
 
 import io.milena.http.HttpFailure;
 import io.milena.http.KafkaApis;
-import io.milena.log.segment.FileRegion;
 import io.milena.log.segment.RegionReader;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.MetadataDelta;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -29,7 +26,6 @@ import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.record.internal.BaseRecords;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -229,7 +225,7 @@ public final class RemoteFeeds implements MetadataService.MetadataListener {
         if (data.errorCode() != Errors.NONE.code() || feed == null || offset == null) {
           fine = false;
         } else {
-          feed.take(offset, records(data.records()));
+          feed.take(offset, RegionReader.inMemory(data.records()));
           feed.learn(data.highWatermark(), data.lastStableOffset());
         }
       }
@@ -271,7 +267,7 @@ public final class RemoteFeeds implements MetadataService.MetadataListener {
       throw HttpFailure.of(error);
     }
     long bound = committedOnly ? data.lastStableOffset() : data.highWatermark();
-    MemoryRecords records = records(data.records());
+    MemoryRecords records = RegionReader.inMemory(data.records());
     List<Feed.Aborted> aborted =
         data.abortedTransactions() == null
             ? List.of()
@@ -311,16 +307,5 @@ public final class RemoteFeeds implements MetadataService.MetadataListener {
                 .setFetchOffset(offset)
                 .setPartitionMaxBytes(bytes));
     request.topics().add(topic);
-  }
-
-  /** The records of an answer, whether it came from this node or from another. */
-  public static MemoryRecords records(BaseRecords records) {
-    try {
-      return records instanceof FileRegion region
-          ? RegionReader.read(region)
-          : (MemoryRecords) records;
-    } catch (IOException failure) {
-      throw new UncheckedIOException(failure);
-    }
   }
 }

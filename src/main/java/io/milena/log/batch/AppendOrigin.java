@@ -1,5 +1,7 @@
 package io.milena.log.batch;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * Who writes to a log as its leader; decides which checks of producer state apply.
  *
@@ -11,8 +13,14 @@ package io.milena.log.batch;
  *     (KIP-890). Then one that is not known begins with sequence 0. And a marker ends a transaction
  *     of the epoch before its own: in its own there is the next one, which a marker that comes late
  *     must leave alone (KIP-1228)
+ * @param refusal what the batches are answered with in place of being written, or null. The log has
+ *     the first word: they may be in it already
  */
-public record AppendOrigin(boolean isClient, long verification, boolean hasEpochPerTransaction) {
+public record AppendOrigin(
+    boolean isClient,
+    long verification,
+    boolean hasEpochPerTransaction,
+    AppendOutcome.@Nullable Rejected refusal) {
 
   public static final AppendOrigin CLIENT = new AppendOrigin(true, 0, false);
 
@@ -20,6 +28,15 @@ public record AppendOrigin(boolean isClient, long verification, boolean hasEpoch
 
   /** A coordinator whose producers get a new epoch with each transaction (KIP-890). */
   public static final AppendOrigin COORDINATOR_OF_EPOCHS = new AppendOrigin(false, 0, true);
+
+  private AppendOrigin(boolean isClient, long verification, boolean hasEpochPerTransaction) {
+    this(isClient, verification, hasEpochPerTransaction, null);
+  }
+
+  /** The same, with batches that are not to be written. */
+  public AppendOrigin refused(AppendOutcome.Rejected why) {
+    return new AppendOrigin(isClient, verification, hasEpochPerTransaction, why);
+  }
 
   /**
    * A coordinator that writes within a client's transaction.

@@ -75,12 +75,7 @@ public final class CompressedBatches {
       return bomb;
     }
     Scratch scratch = SCRATCH.get();
-    ByteBuffer packed =
-        buffer.slice(position + BatchLayout.HEADER_BYTES, sizeBytes - BatchLayout.HEADER_BYTES);
-    try (InputStream unpacked =
-        BY_TYPE
-            .get(BatchLayout.attributes(buffer, position) & BatchLayout.COMPRESSION_MASK)
-            .wrapForInput(packed, RecordBatch.CURRENT_MAGIC_VALUE, scratch.buffers())) {
+    try (InputStream unpacked = unpack(buffer, position, sizeBytes)) {
       String malformed =
           RecordWalk.check(
               buffer, position, unpacked, UNPACKED_BYTES_MAX, scratch.unpacked(), faults);
@@ -93,6 +88,16 @@ public final class CompressedBatches {
     } catch (IOException | RuntimeException e) {
       return unreadable(buffer, position, sizeBytes, e);
     }
+  }
+
+  /** The records of a batch, whose snappy frames have been checked; to be closed by this thread. */
+  static InputStream unpack(ByteBuffer buffer, int position, int sizeBytes) {
+    return BY_TYPE
+        .get(BatchLayout.attributes(buffer, position) & BatchLayout.COMPRESSION_MASK)
+        .wrapForInput(
+            buffer.slice(position + BatchLayout.HEADER_BYTES, sizeBytes - BatchLayout.HEADER_BYTES),
+            RecordBatch.CURRENT_MAGIC_VALUE,
+            SCRATCH.get().buffers());
   }
 
   /**
@@ -193,7 +198,7 @@ public final class CompressedBatches {
    * first. Layout: 8 bytes magic, two int32 versions; then chunks of int32 length and that many
    * bytes, which begin with the unpacked length as a plain varint.
    */
-  private static AppendOutcome.@Nullable Rejected checkSnappyFrames(
+  static AppendOutcome.@Nullable Rejected checkSnappyFrames(
       ByteBuffer buffer, int position, int sizeBytes) {
     int type = BatchLayout.attributes(buffer, position) & BatchLayout.COMPRESSION_MASK;
     if (type != CompressionType.SNAPPY.id) {

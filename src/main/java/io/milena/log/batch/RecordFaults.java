@@ -39,6 +39,11 @@ final class RecordFaults {
         config.compact(), checksTimestamps, oldestMs(config, nowMs), newestMs(config, nowMs));
   }
 
+  /** For rules of others, which {@link #add} what they find. */
+  static RecordFaults withoutRules() {
+    return new RecordFaults(false, false, 0, 0);
+  }
+
   /** Inclusive lower limit of timestamps. */
   static long oldestMs(LogConfig config, long nowMs) {
     return nowMs - config.timestampBeforeMaxMs();
@@ -71,7 +76,7 @@ final class RecordFaults {
     }
   }
 
-  private void add(int batchIndex, String message) {
+  void add(int batchIndex, String message) {
     faultCount++;
     if (faults.isEmpty()) {
       faults = new ArrayList<>();

@@ -2,9 +2,11 @@ package io.milena.log.segment;
 
 import java.io.EOFException;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import org.apache.kafka.common.network.TransferableChannel;
+import org.apache.kafka.common.record.internal.BaseRecords;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 
 /** Reads a file region into memory, by way of the one thing a region can do: write to a channel. */
@@ -75,4 +77,13 @@ public final class RegionReader implements TransferableChannel {
 
   @Override
   public void close() {}
+
+  /** The records of a Fetch, which are still in their file where this very node has answered. */
+  public static MemoryRecords inMemory(BaseRecords records) {
+    try {
+      return records instanceof FileRegion region ? read(region) : (MemoryRecords) records;
+    } catch (IOException failure) {
+      throw new UncheckedIOException(failure);
+    }
+  }
 }

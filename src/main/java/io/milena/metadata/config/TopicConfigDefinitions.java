@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Every topic configuration of Apache Kafka 4.4 with its default and limits, and Milena's own
- * {@code durability}; for each, which node configurations stand in where a topic says nothing.
+ * {@code durability} and those of {@link SchemaValidation}; for each, which node configurations
+ * stand in where a topic says nothing.
  */
 final class TopicConfigDefinitions {
 
@@ -26,7 +27,7 @@ final class TopicConfigDefinitions {
   private static final int MAX_ARRAY_BYTES = Integer.MAX_VALUE - 8;
 
   static final ConfigDef DEFINITIONS =
-      define()
+      SchemaValidation.define(define())
           .define(
               ConfigDefinitions.DURABILITY,
               ConfigDef.Type.STRING,

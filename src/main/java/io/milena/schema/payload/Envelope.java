@@ -41,13 +41,18 @@ public record Envelope(int id, @Nullable UUID guid, ByteBuffer rest, @Nullable B
    * @param bytes from position to limit, which stay as they are
    */
   public static Optional<Envelope> of(ByteBuffer bytes, Header[] headers, boolean isKey) {
-    String name = isKey ? "__key_schema_id" : "__value_schema_id";
+    String name = header(isKey);
     for (int i = headers.length - 1; i >= 0; i--) {
       if (name.equals(headers[i].key()) && headers[i].value() != null) {
         return read(ByteBuffer.wrap(headers[i].value()), bytes.slice());
       }
     }
     return read(bytes.slice(), null);
+  }
+
+  /** Name of the header that it may be in. */
+  public static String header(boolean isKey) {
+    return isKey ? "__key_schema_id" : "__value_schema_id";
   }
 
   private static Optional<Envelope> read(ByteBuffer in, @Nullable ByteBuffer apart) {
@@ -66,6 +71,11 @@ public record Envelope(int id, @Nullable UUID guid, ByteBuffer rest, @Nullable B
    *
    * @throws InvalidPayloadException when the JSON does not go with the schema
    */
+  public static byte[] write(int id, Codec codec, ByteBuffer json) {
+    return write(id, codec, JsonCodec.text(json.duplicate()));
+  }
+
+  /** The same for JSON that is text already. */
   public static byte[] write(int id, Codec codec, String json) {
     byte[] indexes = codec instanceof ProtobufCodec protobuf ? protobuf.indexes() : new byte[0];
     byte[] payload = codec.fromJson(json);

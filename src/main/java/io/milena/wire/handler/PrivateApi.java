@@ -67,8 +67,11 @@ public interface PrivateApi {
   /** Who uses most of the client quotas at the node. */
   short QUOTA_USES = 0x4D0C;
 
-  /** Records for the log of the schema registry, see the package http.schema. */
+  /** Records for the log of the schema registry, see the package wire.schema. */
   short SCHEMA_APPEND = 0x4D0D;
+
+  /** A schema, for commands that write or read records by it. */
+  short SCHEMA = 0x4D0E;
 
   /** Whether a frame of this API key is Milena's own. */
   static boolean isPrivate(short key) {
@@ -93,6 +96,11 @@ public interface PrivateApi {
     NODE,
     /** Also clients that may describe the cluster. */
     CLIENT,
+    /**
+     * Whoever has logged in, where one has to: the handler minds the rights of its context, which
+     * is a {@link Caller}.
+     */
+    USER,
     /** Anybody who reaches the listener: a node that is to join has no secret yet. */
     NEWCOMER,
     /** Anybody, also where others must log in first: the request itself shows what allows it. */

@@ -59,15 +59,19 @@ public final class ProduceHandler implements ApiHandler {
 
   private final LeaderLookup lookup;
   private final TransactionGate gate;
+  private final @Nullable BatchInspector inspector;
   private final ProducerLines<Append> lines =
       new ProducerLines<>(Comparator.comparingInt(Append::baseSequence));
 
   /**
    * @param gate asked before a transaction begins in a partition
+   * @param inspector null where nobody looks into batches
    */
-  public ProduceHandler(LeaderLookup lookup, TransactionGate gate) {
+  public ProduceHandler(
+      LeaderLookup lookup, TransactionGate gate, @Nullable BatchInspector inspector) {
     this.lookup = lookup;
     this.gate = gate;
+    this.inspector = inspector;
   }
 
   @Override
@@ -181,8 +185,10 @@ public final class ProduceHandler implements ApiHandler {
     replica.served().appended(records.sizeInBytes());
     Append append = new Append(context, request, topic, replica, records, response, answer);
     answer.oneMorePending();
-    if (lines.isEmpty() || !append.joinsLine()) {
-      append.begin(AppendOrigin.CLIENT);
+    if (inspector != null && inspector.wants(replica.partition())) {
+      inspector.inspect(replica.partition(), records, append::inspected);
+    } else {
+      append.inspected(null);
     }
   }
 
@@ -196,6 +202,7 @@ public final class ProduceHandler implements ApiHandler {
     private final PartitionProduceResponse response;
     private final Answer answer;
     private boolean written;
+    private AppendOutcome.@Nullable Rejected refusal;
 
     /** Where it stands in line; null while it does not. */
     private ProducerLines.@Nullable Place place;
@@ -217,9 +224,23 @@ public final class ProduceHandler implements ApiHandler {
       this.answer = answer;
     }
 
+    /** A batch that is refused goes to the log all the same, which knows its producer. */
+    void inspected(AppendOutcome.@Nullable Rejected why) {
+      refusal = why;
+      if (lines.isEmpty() || !joinsLine()) {
+        begin(AppendOrigin.CLIENT);
+      }
+    }
+
     void begin(AppendOrigin origin) {
       replica
-          .append(records, -1, origin, request.acks(), request.timeoutMs(), this)
+          .append(
+              records,
+              -1,
+              refusal == null ? origin : origin.refused(refusal),
+              request.acks(),
+              request.timeoutMs(),
+              this)
           .whenComplete(this);
     }
 

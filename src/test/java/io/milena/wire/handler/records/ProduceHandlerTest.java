@@ -122,7 +122,9 @@ class ProduceHandlerTest {
     return connection
         .<ProduceResponseData>askLater(
             new ProduceHandler(
-                lookup, (_, _) -> CompletableFuture.completedFuture(Errors.INVALID_TXN_STATE)),
+                lookup,
+                (_, _) -> CompletableFuture.completedFuture(Errors.INVALID_TXN_STATE),
+                null),
             9,
             new ProduceRequestData().setAcks((short) -1).setTimeoutMs(1_000).setTopicData(topics))
         .toCompletableFuture();

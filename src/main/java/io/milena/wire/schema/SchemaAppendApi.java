@@ -1,4 +1,4 @@
-package io.milena.http.schema;
+package io.milena.wire.schema;
 
 import io.milena.log.batch.AppendOrigin;
 import io.milena.log.batch.AppendOutcome;
@@ -28,7 +28,7 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
  * <p>The error is OFFSET_OUT_OF_RANGE where the log ends elsewhere: read up to there, and decide
  * anew. After NONE every in-sync replica has the records.
  */
-public final class SchemaAppendApi implements PrivateApi {
+final class SchemaAppendApi implements PrivateApi {
 
   static final short VERSION = 0;
   static final int TIMEOUT_MS = 10_000;
@@ -53,7 +53,7 @@ public final class SchemaAppendApi implements PrivateApi {
     }
   }
 
-  public SchemaAppendApi(ReplicaDirectory replicas) {
+  SchemaAppendApi(ReplicaDirectory replicas) {
     this.replicas = replicas;
   }
 
@@ -97,7 +97,7 @@ public final class SchemaAppendApi implements PrivateApi {
         .thenApply(outcome -> PrivateAnswer.of(outcome.toBytes()));
   }
 
-  private synchronized CompletableFuture<Outcome> inTurn(long expectedEnd, MemoryRecords records) {
+  synchronized CompletableFuture<Outcome> inTurn(long expectedEnd, MemoryRecords records) {
     CompletableFuture<Outcome> next =
         last.handle((_, _) -> null).thenCompose(_ -> append(expectedEnd, records));
     last = next;

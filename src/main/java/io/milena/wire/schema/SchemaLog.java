@@ -1,8 +1,6 @@
-package io.milena.http.schema;
+package io.milena.wire.schema;
 
-import io.milena.http.HttpFailure;
-import io.milena.http.KafkaApis;
-import io.milena.http.stream.RemoteFeeds;
+import io.milena.log.segment.RegionReader;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.MetadataDelta;
 import io.milena.metadata.image.MetadataImage;
@@ -10,21 +8,25 @@ import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
 import io.milena.schema.Registry;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.errors.LeaderNotAvailableException;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.FetchResponseData.AbortedTransaction;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.message.ListOffsetsRequestData;
 import org.apache.kafka.common.message.ListOffsetsResponseData;
-import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.Record;
@@ -35,22 +37,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What the topic {@code _schemas} says, kept in memory from the first question on: one request
- * waits at its leader for what comes next. Any thread.
+ * What the topic {@code _schemas} says, kept in memory: one request waits at its leader for what
+ * comes next. Any thread may ask; that of {@link Leaders} alone writes.
  */
 final class SchemaLog implements MetadataService.MetadataListener {
 
   static final TopicPartition PARTITION = new TopicPartition("_schemas", 0);
 
   private static final Logger LOG = LoggerFactory.getLogger(SchemaLog.class);
-  private static final Duration PAUSE = Duration.ofMillis(100);
+  private static final int PAUSE_MS = 100;
   private static final int WAIT_MS = 30_000;
   private static final int FETCH_BYTES = 1024 * 1024;
   private static final int PATIENCE_MS = 10_000;
   private static final int NO_SESSION = -1;
   private static final long LATEST = -1;
 
-  private final KafkaApis apis;
+  private final Leaders leaders;
   private final MetadataService metadata;
 
   /** Who waits for an offset to be taken in. */
@@ -59,8 +61,13 @@ final class SchemaLog implements MetadataService.MetadataListener {
 
   private volatile State state = new State(Uuid.ZERO_UUID, 0, Registry.EMPTY);
 
-  /** Null before the first question; complete once all that was there has been read. */
-  private volatile @Nullable CompletableFuture<Void> loaded;
+  /** Complete once all that was there has been read. */
+  private final CompletableFuture<Void> loaded = new CompletableFuture<>();
+
+  /** For all who want to know where the log ends since that was last asked; null for nobody. */
+  private @Nullable CompletableFuture<Long> nextEnd;
+
+  private boolean isAskingForEnd;
 
   private Source source = Source.NONE;
 
@@ -77,33 +84,25 @@ final class SchemaLog implements MetadataService.MetadataListener {
     static final Source NONE = new Source(Uuid.ZERO_UUID, ReplicaSetImage.NO_LEADER, -1);
   }
 
-  /**
-   * @param apis as this node
-   */
-  SchemaLog(KafkaApis apis, MetadataService metadata) {
-    this.apis = apis;
+  /** Begins to read. */
+  SchemaLog(Leaders leaders, MetadataService metadata) {
+    this.leaders = leaders;
     this.metadata = metadata;
+    metadata.subscribe(this);
+    leaders.after(0, this::follow);
   }
 
   State state() {
     return state;
   }
 
-  /** Completes once the log has been read; fails with 503 when that takes too long. */
-  CompletableFuture<Void> loaded() {
-    CompletableFuture<Void> present = loaded;
-    return present != null && present.isDone() ? present : patiently(begin());
+  boolean isLoaded() {
+    return loaded.isDone();
   }
 
-  private synchronized CompletableFuture<Void> begin() {
-    CompletableFuture<Void> present = loaded;
-    if (present == null) {
-      present = new CompletableFuture<>();
-      loaded = present;
-      metadata.subscribe(this);
-      follow(metadata.image());
-    }
-    return present;
+  /** Completes once the log has been read; fails when that takes too long. */
+  CompletableFuture<Void> loaded() {
+    return loaded.isDone() ? loaded : patiently(loaded);
   }
 
   private static CompletableFuture<Void> patiently(CompletableFuture<Void> awaited) {
@@ -111,13 +110,12 @@ final class SchemaLog implements MetadataService.MetadataListener {
         .copy()
         .orTimeout(PATIENCE_MS, TimeUnit.MILLISECONDS)
         .exceptionally(_ -> {
-          throw HttpFailure.of(
-              Errors.LEADER_NOT_AVAILABLE,
+          throw new LeaderNotAvailableException(
               PARTITION + " cannot be read now: see bin/milena cluster, and send it again");
         });
   }
 
-  /** Completes once everything below an offset has been taken in; fails with 503 when late. */
+  /** Completes once everything below an offset has been taken in; fails when late. */
   CompletableFuture<Void> reaches(long offset) {
     CompletableFuture<Void> reached =
         awaited.computeIfAbsent(offset, _ -> new CompletableFuture<>());
@@ -136,11 +134,37 @@ final class SchemaLog implements MetadataService.MetadataListener {
   }
 
   /** Reads what was there when this was called: another node may have changed something. */
-  CompletionStage<Void> catchUp() {
-    int leader = apis.leader(PARTITION).orElse(ReplicaSetImage.NO_LEADER);
-    if (leader == ReplicaSetImage.NO_LEADER) {
+  CompletableFuture<Void> catchUp() {
+    if (metadata.image().topic(PARTITION.topic()) == null) {
       return CompletableFuture.completedFuture(null);
     }
+    return patiently(end().thenCompose(this::reaches));
+  }
+
+  /** One question is under way at a time, however many ask for what is not there. */
+  private synchronized CompletableFuture<Long> end() {
+    CompletableFuture<Long> end = nextEnd == null ? new CompletableFuture<>() : nextEnd;
+    nextEnd = end;
+    if (!isAskingForEnd) {
+      askForNextEnd();
+    }
+    return end;
+  }
+
+  private synchronized void askForNextEnd() {
+    CompletableFuture<Long> end = nextEnd;
+    nextEnd = null;
+    isAskingForEnd = end != null;
+    if (end != null) {
+      askForEnd()
+          .whenComplete((offset, failure) -> {
+            askForNextEnd();
+            var _ = failure == null ? end.complete(offset) : end.completeExceptionally(failure);
+          });
+    }
+  }
+
+  private CompletionStage<Long> askForEnd() {
     ListOffsetsRequestData.ListOffsetsTopic topic =
         new ListOffsetsRequestData.ListOffsetsTopic()
             .setName(PARTITION.topic())
@@ -149,15 +173,18 @@ final class SchemaLog implements MetadataService.MetadataListener {
                     new ListOffsetsRequestData.ListOffsetsPartition()
                         .setPartitionIndex(PARTITION.partition())
                         .setTimestamp(LATEST)));
-    return apis.callAt(
-            leader,
-            ApiKeys.LIST_OFFSETS,
-            new ListOffsetsRequestData().setReplicaId(-1).setTopics(List.of(topic)),
+    return leaders
+        .ask(
+            PARTITION,
+            new ListOffsetsRequestData()
+                .setReplicaId(-1)
+                .setIsolationLevel(IsolationLevel.READ_COMMITTED.id())
+                .setTopics(List.of(topic)),
             ListOffsetsResponseData.class)
-        .thenCompose(answer -> {
+        .thenApply(answer -> {
           var end = answer.topics().getFirst().partitions().getFirst();
           Errors.forCode(end.errorCode()).maybeThrow();
-          return reaches(end.offset());
+          return end.offset();
         });
   }
 
@@ -165,16 +192,17 @@ final class SchemaLog implements MetadataService.MetadataListener {
   public void onImage(MetadataDelta delta, MetadataImage image) {
     if (!delta.topics().isEmpty() || !delta.replicaSets().isEmpty()) {
       // Not here: who publishes images must not wait for records that are being read.
-      apis.after(Duration.ZERO, () -> follow(metadata.image()));
+      leaders.after(0, this::follow);
     }
   }
 
-  private synchronized void follow(MetadataImage image) {
+  private void follow() {
+    MetadataImage image = metadata.image();
     TopicImage topic = image.topic(PARTITION.topic());
     if (topic == null) {
       source = Source.NONE;
       state = new State(Uuid.ZERO_UUID, 0, Registry.EMPTY);
-      done();
+      loaded.complete(null);
       return;
     }
     ReplicaSetImage set = image.replicaSetOf(topic.partitions().getFirst());
@@ -188,14 +216,7 @@ final class SchemaLog implements MetadataService.MetadataListener {
     }
   }
 
-  private void done() {
-    CompletableFuture<Void> waiting = loaded;
-    if (waiting != null) {
-      waiting.complete(null);
-    }
-  }
-
-  private synchronized void poll(Source from) {
+  private void poll(Source from) {
     if (!from.equals(source) || from.leader() == ReplicaSetImage.NO_LEADER) {
       return;
     }
@@ -211,24 +232,26 @@ final class SchemaLog implements MetadataService.MetadataListener {
                         .setPartitionMaxBytes(FETCH_BYTES)));
     FetchRequestData request =
         new FetchRequestData()
-            .setMaxWaitMs(loaded != null && loaded.isDone() ? WAIT_MS : 0)
+            .setMaxWaitMs(loaded.isDone() ? WAIT_MS : 0)
             .setMinBytes(1)
+            .setIsolationLevel(IsolationLevel.READ_COMMITTED.id())
             .setMaxBytes(FETCH_BYTES)
             .setSessionEpoch(NO_SESSION)
             .setTopics(List.of(topic));
-    apis.callAt(from.leader(), ApiKeys.FETCH, request, FetchResponseData.class)
+    leaders
+        .ask(PARTITION, request, FetchResponseData.class)
         .thenAccept(answer -> take(from, position, answer))
         .whenComplete((_, failure) -> {
           if (failure == null) {
             poll(from);
           } else {
             LOG.debug("{} cannot be read from node {}", PARTITION, from.leader(), failure);
-            apis.after(PAUSE, () -> poll(from));
+            leaders.after(PAUSE_MS, () -> poll(from));
           }
         });
   }
 
-  private synchronized void take(Source from, long position, FetchResponseData answer) {
+  private void take(Source from, long position, FetchResponseData answer) {
     if (!from.equals(source)) {
       return;
     }
@@ -240,21 +263,36 @@ final class SchemaLog implements MetadataService.MetadataListener {
       return;
     }
     Errors.forCode(data.errorCode()).maybeThrow();
-    MemoryRecords records = RemoteFeeds.records(data.records());
+    MemoryRecords records = RegionReader.inMemory(data.records());
     Registry registry = state.registry();
     // Compaction may have left nothing up to the end.
-    long next = records.sizeInBytes() == 0 ? Math.max(position, data.highWatermark()) : position;
+    long next = records.sizeInBytes() == 0 ? Math.max(position, data.lastStableOffset()) : position;
+    List<AbortedTransaction> aborted =
+        new ArrayList<>(Objects.requireNonNullElse(data.abortedTransactions(), List.of()));
     for (RecordBatch batch : records.batches()) {
-      for (Record each : batch.isControlBatch() ? List.<Record>of() : batch) {
+      for (Record each : counts(batch, aborted) ? batch : List.<Record>of()) {
         registry = each.offset() < position ? registry : applied(registry, each);
       }
       next = Math.max(next, batch.nextOffset());
     }
     state = new State(from.topicId(), next, registry);
     tellWaiting();
-    if (next >= data.highWatermark()) {
-      done();
+    if (next >= data.lastStableOffset()) {
+      loaded.complete(null);
     }
+  }
+
+  /**
+   * @param aborted transactions whose marker has not been read yet
+   */
+  private static boolean counts(RecordBatch batch, List<AbortedTransaction> aborted) {
+    Predicate<AbortedTransaction> isItsOwn =
+        each -> each.producerId() == batch.producerId() && each.firstOffset() <= batch.lastOffset();
+    if (batch.isControlBatch()) {
+      aborted.removeIf(isItsOwn);
+      return false;
+    }
+    return aborted.stream().noneMatch(isItsOwn);
   }
 
   private static Registry applied(Registry registry, Record record) {

@@ -1,27 +1,25 @@
-package io.milena.http.schema;
+package io.milena.wire.schema;
 
-import io.milena.http.HttpFailure;
-import io.milena.http.HttpNode;
-import io.milena.http.KafkaApis;
-import io.milena.http.schema.SchemaAppendApi.Outcome;
+import io.milena.common.Clock;
 import io.milena.metadata.command.MetadataCommand;
+import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.MetadataImage;
-import io.milena.metadata.image.NodeImage;
-import io.milena.metadata.image.ReplicaSetImage;
+import io.milena.metadata.image.TopicImage;
 import io.milena.schema.Change;
 import io.milena.schema.Codecs;
 import io.milena.schema.Decision;
+import io.milena.schema.Registration;
 import io.milena.schema.Registry;
 import io.milena.schema.RegistryException;
-import io.milena.wire.handler.PrivateApi;
+import io.milena.schema.SchemaVersion;
+import io.milena.wire.handler.Caller;
+import io.milena.wire.schema.SchemaAppendApi.Outcome;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -30,16 +28,26 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.config.TopicConfig;
+import org.apache.kafka.common.errors.LeaderNotAvailableException;
 import org.apache.kafka.common.errors.RetriableException;
+import org.apache.kafka.common.internals.Topic;
+import org.apache.kafka.common.message.DescribeGroupsRequestData;
+import org.apache.kafka.common.message.DescribeGroupsResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
-/** The registry as endpoints see it: questions are answered from memory, changes go to the log. */
+/**
+ * The registry as those see it who use it: questions are answered from memory, changes go to the
+ * log.
+ */
 public final class SchemaStore {
 
   /** Requests that wait for a thread, for questions and for changes. */
@@ -52,66 +60,85 @@ public final class SchemaStore {
   private static final Duration PAUSE = Duration.ofMillis(100);
   private static final int REPLICAS = 3;
 
-  private final HttpNode node;
-  private final KafkaApis apis;
+  /** What schemas may have of the heap. */
+  private static final int HEAP_PART = 8;
+
+  /** Confluent's registries elect their writer by this group. */
+  private static final String OTHERS_GROUP = "schema-registry";
+
+  private final MetadataService metadata;
+  private final Leaders leaders;
+  private final Clock clock;
   private final SchemaLog log;
   private final Codecs codecs;
 
   /** Schemas can take seconds to be compared: not on threads that others wait for. */
-  private final Executor questions = threads(THREADS);
+  private final Executor questions = threads("schemas", THREADS, WAITING_MAX);
 
   /** Two changes that were decided at once would only be in each other's way. */
-  private final Executor changes = threads(1);
+  private final Executor changes = threads("schema-changes", 1, WAITING_MAX);
 
-  public SchemaStore(HttpNode node, KafkaApis apis) {
-    this.node = node;
-    this.apis = apis;
-    this.log = new SchemaLog(apis, node.metadata());
-    this.codecs = new Codecs(node.clock());
+  SchemaStore(MetadataService metadata, Leaders leaders, Clock clock) {
+    this.metadata = metadata;
+    this.leaders = leaders;
+    this.clock = clock;
+    this.log = new SchemaLog(leaders, metadata);
+    this.codecs = new Codecs(clock);
   }
 
   /** What has been read so far. */
-  Registry known() {
+  public Registry known() {
     return log.state().registry();
   }
 
   /** Completes once all that is registered now is {@link #known}. */
-  CompletionStage<Void> current() {
+  public CompletableFuture<Void> current() {
     return log.loaded().thenCompose(_ -> log.catchUp());
   }
 
-  Codecs codecs() {
+  /** Whether the log has been read for the first time. */
+  boolean isLoaded() {
+    return log.isLoaded();
+  }
+
+  /** What reads and writes the payloads of its schemas. */
+  public Codecs codecs() {
     return codecs;
   }
 
-  private static Executor threads(int count) {
+  void close() {
+    leaders.close();
+  }
+
+  /** They end when there is nothing to do. */
+  static Executor threads(String name, int count, int waitingMax) {
     ThreadPoolExecutor threads =
         new ThreadPoolExecutor(
             count,
             count,
             IDLE_SECONDS,
             TimeUnit.SECONDS,
-            new LinkedBlockingQueue<>(WAITING_MAX),
-            Thread.ofPlatform().daemon().name("milena-schemas-", 0).factory());
+            new LinkedBlockingQueue<>(waitingMax),
+            Thread.ofPlatform().daemon().name("milena-" + name + "-", 0).factory());
     threads.allowCoreThreadTimeOut(true);
     return threads;
   }
 
   /** Answers from memory. What is refused is looked at once more, in the log's newest state. */
-  <T> CompletionStage<T> read(Function<Registry, T> question) {
+  public <T> CompletionStage<T> read(Function<Registry, T> question) {
     CompletableFuture<Void> loaded = log.loaded();
     if (!loaded.isDone()) {
-      return loaded.thenCompose(_ -> read(question));
+      return loaded.thenComposeAsync(_ -> read(question));
     }
     try {
       return CompletableFuture.completedFuture(question.apply(log.state().registry()));
     } catch (RegistryException _) {
-      return log.catchUp().thenApply(_ -> question.apply(log.state().registry()));
+      return log.catchUp().thenApplyAsync(_ -> question.apply(known()));
     }
   }
 
   /** The same for what takes a while, such as parsing schemas. */
-  <T> CompletionStage<T> work(Function<Registry, T> question) {
+  public <T> CompletionStage<T> work(Function<Registry, T> question) {
     return on(
         questions,
         () -> {
@@ -119,19 +146,43 @@ public final class SchemaStore {
           try {
             return question.apply(log.state().registry());
           } catch (RegistryException _) {
-            log.catchUp().toCompletableFuture().join();
+            log.catchUp().join();
             return question.apply(log.state().registry());
           }
         });
   }
 
   /** Decides, by all that is in the log, and writes what was decided. */
-  <T> CompletionStage<T> change(Function<Registry, Decision<T>> decide) {
+  public <T> CompletionStage<T> change(Function<Registry, Decision<T>> decide) {
     return work(decide)
         .thenCompose(known ->
             known.changes().isEmpty()
                 ? CompletableFuture.completedFuture(known.result())
                 : on(changes, () -> inTurn(decide)));
+  }
+
+  /**
+   * Puts a schema into a subject, unless it has it, if the caller may write to that and see what it
+   * refers to.
+   */
+  public CompletionStage<SchemaVersion> register(
+      Caller caller, String subject, Registration.Sent sent) {
+    SubjectRights.require(caller, AclOperation.WRITE, subject);
+    SubjectRights.requireReferred(caller, sent.content());
+    return change(
+        registry -> withRoom(registry, new Registration(registry).register(subject, sent)));
+  }
+
+  /** Every node has all schemas in its heap. */
+  private static <T> Decision<T> withRoom(Registry registry, Decision<T> decision) {
+    if (!decision.changes().isEmpty()
+        && registry.textLength() > Runtime.getRuntime().maxMemory() / HEAP_PART) {
+      throw new RegistryException(
+          RegistryException.TOO_LARGE,
+          "there are %d MB of schemas, all that this node's heap is to keep: delete some for good, or give it more heap"
+              .formatted(registry.textLength() >> 20));
+    }
+    return decision;
   }
 
   @FunctionalInterface
@@ -146,19 +197,20 @@ public final class SchemaStore {
             try {
               return task.run();
             } catch (IOException failure) {
-              throw HttpFailure.of(
-                  Errors.LEADER_NOT_AVAILABLE,
+              throw new LeaderNotAvailableException(
                   "%s cannot be written now: %s; send it again"
                       .formatted(SchemaLog.PARTITION, failure.getMessage()));
             }
           },
           threads);
     } catch (RejectedExecutionException _) {
-      throw new HttpFailure(503, 503, "too many schemas are being looked at: send it again");
+      throw new RegistryException(
+          RegistryException.BUSY, "too many schemas are being looked at: send it again");
     }
   }
 
   private <T> T inTurn(Function<Registry, Decision<T>> decide) throws IOException {
+    requireNoOtherWriter();
     IOException failure = new IOException("other nodes are always quicker");
     for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
       SchemaLog.State state = log.state();
@@ -182,6 +234,10 @@ public final class SchemaStore {
       } else if (outcome.error().exception() instanceof RetriableException) {
         // Another node takes over, or the topic has just been created.
         LockSupport.parkNanos(PAUSE.toNanos());
+      } else if (outcome.error() == Errors.MESSAGE_TOO_LARGE) {
+        throw new RegistryException(
+            RegistryException.TOO_LARGE,
+            "it is larger than max.message.bytes of the topic _schemas allows");
       } else {
         throw new IOException(outcome.error().message());
       }
@@ -190,39 +246,52 @@ public final class SchemaStore {
   }
 
   private Outcome append(long position, List<Change> changes) throws IOException {
-    long now = node.clock().wallClockMs();
+    long now = clock.wallClockMs();
     SimpleRecord[] records =
         changes.stream()
             .map(each -> new SimpleRecord(now, bytes(each.key()), bytes(each.value())))
             .toArray(SimpleRecord[]::new);
-    return Outcome.of(
-        node.nodes()
-            .ask(
-                leader(),
-                PrivateApi.SCHEMA_APPEND,
-                SchemaAppendApi.VERSION,
-                SchemaAppendApi.request(
-                    position, MemoryRecords.withRecords(Compression.NONE, records)),
-                2 * SchemaAppendApi.TIMEOUT_MS));
+    return leaders.append(position, MemoryRecords.withRecords(Compression.NONE, records));
   }
 
   private static byte @Nullable [] bytes(@Nullable String text) {
     return text == null ? null : text.getBytes(StandardCharsets.UTF_8);
   }
 
-  private InetSocketAddress leader() throws IOException {
-    int id = apis.leader(SchemaLog.PARTITION).orElse(ReplicaSetImage.NO_LEADER);
-    NodeImage leader = node.metadata().image().nodes().get(id);
-    if (leader == null || leader.fenced()) {
-      throw new IOException("it has no leader");
+  /** Confluent's registry believes that it alone writes, and would give out our ids again. */
+  private void requireNoOtherWriter() {
+    TopicImage groups = metadata.image().topic(Topic.GROUP_METADATA_TOPIC_NAME);
+    if (groups == null) {
+      return;
     }
-    NodeImage.Endpoint endpoint = leader.endpointForNodes();
-    return new InetSocketAddress(endpoint.host(), endpoint.port());
+    TopicPartition partition =
+        new TopicPartition(
+            groups.name(), Utils.abs(OTHERS_GROUP.hashCode()) % groups.partitions().size());
+    boolean isAtWork =
+        leaders
+            .ask(
+                partition,
+                new DescribeGroupsRequestData().setGroups(List.of(OTHERS_GROUP)),
+                DescribeGroupsResponseData.class)
+            .thenApply(answer ->
+                answer.groups().stream()
+                    .anyMatch(
+                        each -> each.protocolType().equals("sr") && !each.members().isEmpty()))
+            .toCompletableFuture()
+            .orTimeout(1, TimeUnit.SECONDS)
+            .exceptionally(_ -> false)
+            .join();
+    if (isAtWork) {
+      throw new RegistryException(
+          RegistryException.NOT_PERMITTED,
+          "another schema registry is at work on this cluster (the group %s has members): send changes to that one, or stop it"
+              .formatted(OTHERS_GROUP));
+    }
   }
 
   /** Sees to it that there is a topic to write to, and that it keeps what is written. */
   private void create() {
-    MetadataImage image = node.metadata().image();
+    MetadataImage image = metadata.image();
     String name = SchemaLog.PARTITION.topic();
     if (image.topic(name) != null) {
       String policy =
@@ -230,9 +299,8 @@ public final class SchemaStore {
               .overrides(new ConfigResource(ConfigResource.Type.TOPIC, name))
               .get(TopicConfig.CLEANUP_POLICY_CONFIG);
       if (!TopicConfig.CLEANUP_POLICY_COMPACT.equals(policy)) {
-        throw new HttpFailure(
-            500,
-            50001,
+        throw new RegistryException(
+            RegistryException.STORE_FAILED,
             "the topic %s would lose schemas: set its cleanup.policy to compact".formatted(name));
       }
       return;
@@ -241,20 +309,23 @@ public final class SchemaStore {
         new MetadataCommand.NewTopic(
             name,
             1,
-            Math.min(apis.liveNodes().size(), REPLICAS),
+            (int)
+                image.nodes().values().stream()
+                    .filter(each -> !each.fenced())
+                    .limit(REPLICAS)
+                    .count(),
             Map.of(),
             Map.of(TopicConfig.CLEANUP_POLICY_CONFIG, TopicConfig.CLEANUP_POLICY_COMPACT),
             false);
     var created =
-        node.metadata()
+        metadata
             .submit(new MetadataCommand.CreateTopics(List.of(topic), false))
             .toCompletableFuture()
             .join()
             .topics()
             .getFirst();
     if (created.error() != Errors.NONE && created.error() != Errors.TOPIC_ALREADY_EXISTS) {
-      throw new CompletionException(
-          HttpFailure.of(created.error(), name + " cannot be created: " + created.message()));
+      throw created.error().exception(name + " cannot be created: " + created.message());
     }
   }
 }

@@ -1,0 +1,60 @@
+package io.milena.cli.schemas;
+
+import io.milena.cli.CliException;
+import io.milena.cli.Connection;
+import io.milena.cli.ExitCode;
+import io.milena.common.Clock;
+import io.milena.schema.payload.Codec;
+import io.milena.schema.payload.InvalidPayloadException;
+import io.milena.schema.type.InvalidSchemaException;
+import io.milena.schema.type.ParsedSchema;
+import io.milena.wire.schema.SchemaApi;
+import io.milena.wire.schema.SchemaChoice;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/** The schema registry of the cluster, at whichever of the nodes that were named answers. */
+record RegistryClient(Connection connection, String topic) {
+
+  /**
+   * @throws CliException when no node answers, or the schema is not to be had
+   */
+  SchemaApi.Answer ask(SchemaChoice choice, @Nullable UUID guid) {
+    List<String> reasons = new ArrayList<>();
+    for (InetSocketAddress each : connection.addresses()) {
+      try {
+        SchemaApi.Answer answer =
+            SchemaApi.ask(
+                connection.privateClient(),
+                each,
+                new SchemaApi.Question(topic, choice, guid),
+                (int) connection.timeout().toMillis());
+        if (answer.refusal() != null) {
+          throw new CliException(ExitCode.FAILURE, answer.refusal());
+        }
+        return answer;
+      } catch (IOException failure) {
+        reasons.add(String.valueOf(failure.getMessage()));
+      }
+    }
+    throw new CliException(
+        ExitCode.UNREACHABLE,
+        "no node of Milena's answers for the schema registry: " + String.join("; ", reasons));
+  }
+
+  /**
+   * @throws InvalidPayloadException when the schema cannot be used
+   */
+  static Codec codec(SchemaApi.Answer schema) {
+    try {
+      return Codec.of(
+          ParsedSchema.of(schema.type(), schema.text(), schema.referred(), false), Clock.system());
+    } catch (InvalidSchemaException wrong) {
+      throw new InvalidPayloadException("the schema cannot be used: " + wrong.getMessage());
+    }
+  }
+}

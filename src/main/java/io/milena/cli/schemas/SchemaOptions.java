@@ -1,0 +1,158 @@
+package io.milena.cli.schemas;
+
+import io.milena.cli.CliException;
+import io.milena.cli.Connection;
+import io.milena.cli.Failures;
+import io.milena.metadata.config.SubjectStrategy;
+import io.milena.schema.SchemaContent;
+import io.milena.schema.SchemaReference;
+import io.milena.schema.payload.Codec;
+import io.milena.schema.payload.Envelope;
+import io.milena.schema.payload.InvalidPayloadException;
+import io.milena.wire.schema.SchemaApi;
+import io.milena.wire.schema.SchemaChoice;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.function.UnaryOperator;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The options by which {@code produce} writes JSON as Confluent's serializers would. */
+public final class SchemaOptions {
+
+  private static final Map<String, String> TYPES =
+      Map.of("avsc", "AVRO", "proto", "PROTOBUF", "json", "JSON");
+
+  @Option(
+      names = "--schema",
+      paramLabel = "SCHEMA",
+      description =
+          "Values are JSON, to be written by this schema: a file (.avsc, .proto, .json), which is"
+              + " registered; an id; or 'latest' of the subject.")
+  private @Nullable String valueSchema;
+
+  @Option(names = "--key-schema", paramLabel = "SCHEMA", description = "The same for keys.")
+  private @Nullable String keySchema;
+
+  @Option(
+      names = "--reference",
+      paramLabel = "NAME",
+      description =
+          "A file that --schema refers to, by its path from there, which is its subject, too."
+              + " Repeatable: each after those that it needs.")
+  private List<String> references = List.of();
+
+  @Option(
+      names = "--message",
+      paramLabel = "NAME",
+      description = "Which message of a Protobuf --schema values are. Default: its first.")
+  private @Nullable String message;
+
+  @Option(
+      names = "--subject-strategy",
+      paramLabel = "NAME",
+      description =
+          "What the subject of --schema is named after: ${COMPLETION-CANDIDATES}. Default: the"
+              + " topic, as in orders-value.")
+  private SubjectStrategy strategy = SubjectStrategy.TOPIC_NAME;
+
+  /**
+   * Registers or fetches the schemas.
+   *
+   * @return turns records of JSON into what is sent; throws a {@link CliException} for those that
+   *     do not go with their schema
+   */
+  public UnaryOperator<ProducerRecord<byte[], byte[]>> encoder(
+      Connection connection, String topic) {
+    if (valueSchema == null && (message != null || !references.isEmpty())) {
+      throw CliException.usage("--message and --reference are for --schema");
+    }
+    if (valueSchema == null && keySchema == null) {
+      return UnaryOperator.identity();
+    }
+    RegistryClient registry = new RegistryClient(connection, topic);
+    UnaryOperator<byte[]> keys = encoder(registry, keySchema, true);
+    UnaryOperator<byte[]> values = encoder(registry, valueSchema, false);
+    return record ->
+        new ProducerRecord<>(
+            record.topic(),
+            record.partition(),
+            record.timestamp(),
+            record.key() == null ? null : keys.apply(record.key()),
+            record.value() == null ? null : values.apply(record.value()),
+            record.headers());
+  }
+
+  private UnaryOperator<byte[]> encoder(
+      RegistryClient registry, @Nullable String schema, boolean isKey) {
+    if (schema == null) {
+      return UnaryOperator.identity();
+    }
+    int id = schema.matches("\\d{1,9}") ? Integer.parseInt(schema) : -1;
+    SchemaContent content =
+        id >= 0 || schema.equals("latest")
+            ? null
+            : read(
+                Path.of(schema), isKey ? List.of() : registerReferences(registry, Path.of(schema)));
+    String chosen = isKey ? null : message;
+    SchemaApi.Answer found =
+        registry.ask(
+            new SchemaChoice(
+                isKey,
+                null,
+                isKey ? SubjectStrategy.TOPIC_NAME : strategy,
+                content,
+                id,
+                -1,
+                chosen),
+            null);
+    try {
+      Codec whole = RegistryClient.codec(found);
+      Codec codec = chosen == null ? whole : whole.message(chosen);
+      return json -> encode(found.id(), codec, json, isKey ? "key" : "value");
+    } catch (InvalidPayloadException wrong) {
+      throw CliException.usage(schema + ": " + wrong.getMessage());
+    }
+  }
+
+  private static byte[] encode(int id, Codec codec, byte[] json, String part) {
+    try {
+      return Envelope.write(id, codec, ByteBuffer.wrap(json));
+    } catch (InvalidPayloadException wrong) {
+      throw CliException.usage(
+          "the %s does not go with schema %d: %s".formatted(part, id, wrong.getMessage()));
+    }
+  }
+
+  private List<SchemaReference> registerReferences(RegistryClient registry, Path schema) {
+    List<SchemaReference> registered = new ArrayList<>();
+    for (String name : references) {
+      SchemaChoice choice =
+          new SchemaChoice(
+              false, name, strategy, read(schema.resolveSibling(name), registered), -1, -1, null);
+      registered.add(new SchemaReference(name, name, registry.ask(choice, null).version()));
+    }
+    return registered;
+  }
+
+  private static SchemaContent read(Path file, List<SchemaReference> referred) {
+    String name = file.toString();
+    String type = TYPES.get(name.substring(name.lastIndexOf('.') + 1));
+    if (type == null) {
+      throw CliException.usage(
+          name
+              + " is no schema: name a file that ends in .avsc, .proto or .json, an id, or latest");
+    }
+    try {
+      return new SchemaContent(type, Files.readString(file), referred, null, null);
+    } catch (IOException failure) {
+      throw Failures.failed("read the schema " + file, failure);
+    }
+  }
+}

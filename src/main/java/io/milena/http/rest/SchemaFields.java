@@ -1,0 +1,96 @@
+package io.milena.http.rest;
+
+import com.fasterxml.jackson.core.JsonParser;
+import io.milena.metadata.config.SubjectStrategy;
+import io.milena.notation.InputException;
+import io.milena.notation.SentJson;
+import io.milena.schema.SchemaContent;
+import io.milena.wire.schema.SchemaChoice;
+import java.io.IOException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** What a request of the REST Proxy says of the schema of its keys, or of its values. */
+final class SchemaFields {
+
+  private final boolean isKey;
+  private @Nullable String text;
+  private @Nullable String subject;
+  private @Nullable Integer id;
+  private @Nullable Integer version;
+  private @Nullable SubjectStrategy strategy;
+
+  SchemaFields(boolean isKey) {
+    this.isKey = isKey;
+  }
+
+  /**
+   * Takes the value that a parser is at.
+   *
+   * @param field as version 3 calls it
+   * @throws InputException for another field, or a wrong value
+   */
+  void take(String field, JsonParser json) throws IOException {
+    switch (field) {
+      case "schema" -> text = text(field, json);
+      case "subject" -> subject = text(field, json);
+      case "schema_id" -> id = number(field, json);
+      case "schema_version" -> version = number(field, json);
+      case "subject_name_strategy" -> strategy = strategy(text(field, json));
+      default -> throw SentJson.unknown(field);
+    }
+  }
+
+  private static @Nullable String text(String field, JsonParser json) throws IOException {
+    return switch (json.currentToken()) {
+      case VALUE_NULL -> null;
+      case VALUE_STRING -> json.getText();
+      default -> throw new InputException(field + " is no text");
+    };
+  }
+
+  private static @Nullable Integer number(String field, JsonParser json) throws IOException {
+    Integer number = RecordsBody.partition(json, field);
+    if (number != null && number < 0) {
+      throw new InputException(field + " is negative");
+    }
+    return number;
+  }
+
+  private static @Nullable SubjectStrategy strategy(@Nullable String name) {
+    try {
+      return name == null ? null : SubjectStrategy.valueOf(name);
+    } catch (IllegalArgumentException _) {
+      throw new InputException(
+          "subject_name_strategy is one of " + List.of(SubjectStrategy.values()));
+    }
+  }
+
+  boolean isEmpty() {
+    return text == null && subject == null && id == null && version == null && strategy == null;
+  }
+
+  /**
+   * The schema that is meant: an id counts before a text, that before a version, and without any it
+   * is the latest.
+   *
+   * @param type as the registry calls it; null where the request has not said it
+   */
+  SchemaChoice choice(@Nullable String type) {
+    SchemaContent content = null;
+    if (text != null && id == null) {
+      if (type == null) {
+        throw new InputException("a schema needs its type: AVRO, JSONSCHEMA or PROTOBUF");
+      }
+      content = new SchemaContent(type, text, List.of(), null, null);
+    }
+    return new SchemaChoice(
+        isKey,
+        subject,
+        strategy == null ? SubjectStrategy.TOPIC_NAME : strategy,
+        content,
+        id == null ? -1 : id,
+        version == null ? -1 : version,
+        null);
+  }
+}

@@ -1,0 +1,48 @@
+package io.milena.http.rest;
+
+import io.milena.http.Client;
+import io.milena.http.HttpFailure;
+import io.milena.http.schema.RecordEncoder;
+import io.milena.notation.NewRecord;
+import io.milena.wire.schema.SchemaChoice;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The records of a request of version 2.
+ *
+ * @param keys and {@code values}: by which schema their JSON is to be written; null for none
+ */
+record SentV2(List<NewRecord> records, @Nullable SchemaChoice keys, @Nullable SchemaChoice values) {
+
+  /** As they go to the log, with the ids of their schemas. */
+  record Encoded(List<NewRecord> records, @Nullable Integer keyId, @Nullable Integer valueId) {}
+
+  /** All of them, or none: it fails for the first that does not go with its schema. */
+  CompletionStage<Encoded> encode(RecordEncoder encoder, Client client, String topic) {
+    return keys == null && values == null
+        ? CompletableFuture.completedFuture(new Encoded(records, null, null))
+        : encoder.with(
+            client, topic, Stream.of(keys, values).filter(Objects::nonNull).toList(), this::encode);
+  }
+
+  private Encoded encode(RecordEncoder.Session schemas) {
+    Integer keyId = keys == null ? null : schemas.version(keys).id();
+    Integer valueId = values == null ? null : schemas.version(values).id();
+    List<NewRecord> encoded = new ArrayList<>(records.size());
+    try {
+      records.forEach(each -> encoded.add(schemas.encode(each, keys, values)));
+    } catch (HttpFailure wrong) {
+      throw new HttpFailure(
+          wrong.status(),
+          wrong.code(),
+          "records[%d]: %s".formatted(encoded.size(), wrong.getMessage()));
+    }
+    return new Encoded(encoded, keyId, valueId);
+  }
+}

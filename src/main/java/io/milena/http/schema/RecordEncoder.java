@@ -1,0 +1,151 @@
+package io.milena.http.schema;
+
+import io.milena.common.Clock;
+import io.milena.http.Client;
+import io.milena.http.HttpFailure;
+import io.milena.http.HttpNode;
+import io.milena.notation.NewRecord;
+import io.milena.schema.RegistryException;
+import io.milena.schema.SchemaVersion;
+import io.milena.schema.payload.Envelope;
+import io.milena.schema.payload.InvalidPayloadException;
+import io.milena.wire.schema.SchemaChoice;
+import io.milena.wire.schema.SchemaStore;
+import java.nio.ByteBuffer;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
+
+/** Writes the JSON of keys and values by their schemas, on the registry's threads. Any thread. */
+public final class RecordEncoder {
+
+  /** The REST Proxy's code for JSON that does not go with its schema. */
+  private static final int NOT_CONVERTED = 42203;
+
+  /** And for a schema that is none. */
+  private static final int INVALID_SCHEMA = 42205;
+
+  /** By how much the records of one request may grow: defaults make much of {@code {}}. */
+  private static final int GROWTH_BYTES_MAX = 4 << 20;
+
+  private static final long NANOS_MAX = TimeUnit.SECONDS.toNanos(10);
+
+  private final HttpNode node;
+
+  public RecordEncoder(HttpNode node) {
+    this.node = node;
+  }
+
+  /**
+   * Finds or registers schemas, one after the other, then has records written by them.
+   *
+   * @param choices all that the work is going to use
+   */
+  public <T> CompletionStage<T> with(
+      Client client, String topic, Collection<SchemaChoice> choices, Function<Session, T> work) {
+    Session session = new Session(node.schemas().get(), node.clock());
+    CompletionStage<?> resolved = CompletableFuture.completedFuture(null);
+    for (SchemaChoice each : new LinkedHashSet<>(choices)) {
+      resolved =
+          resolved
+              .thenCompose(_ -> each.resolve(session.store, client, topic))
+              .handle((version, failure) ->
+                  failure == null
+                      ? session.found.put(each, version)
+                      : session.refused.put(each, failure(failure)));
+    }
+    return resolved
+        .thenCompose(_ -> session.store.work(_ -> work.apply(session)))
+        .exceptionally(failure -> {
+          throw failure(failure);
+        });
+  }
+
+  private static HttpFailure failure(Throwable thrown) {
+    Throwable failure = Errors.maybeUnwrapException(thrown);
+    String message = String.valueOf(failure.getMessage());
+    return switch (failure) {
+      case HttpFailure known -> known;
+      case RegistryException refused ->
+          new HttpFailure(
+              refused.status(),
+              refused.code() == RegistryException.INVALID_SCHEMA ? INVALID_SCHEMA : refused.code(),
+              message);
+      case ApiException kafka -> HttpFailure.of(Errors.forException(kafka), message);
+      default -> throw new CompletionException(failure);
+    };
+  }
+
+  /** The schemas of one request, and its budget. Its methods throw an {@link HttpFailure}. */
+  public static final class Session {
+    private final SchemaStore store;
+    private final Clock clock;
+    private final Map<SchemaChoice, SchemaVersion> found = new HashMap<>();
+    private final Map<SchemaChoice, HttpFailure> refused = new HashMap<>();
+    private long growthBytes;
+    private long spentNanos;
+
+    private Session(SchemaStore store, Clock clock) {
+      this.store = store;
+      this.clock = clock;
+    }
+
+    /** What a choice has come to. */
+    public SchemaVersion version(SchemaChoice choice) {
+      SchemaVersion version = found.get(choice);
+      if (version == null) {
+        throw Objects.requireNonNull(refused.get(choice));
+      }
+      return version;
+    }
+
+    /** A record in the wire format; a part without a choice, or that is null, stays as it is. */
+    public NewRecord encode(
+        NewRecord json, @Nullable SchemaChoice key, @Nullable SchemaChoice value) {
+      return new NewRecord(
+          json.partition(),
+          json.timestampMs(),
+          encode(json.key(), key),
+          encode(json.value(), value),
+          json.headers());
+    }
+
+    private @Nullable ByteBuffer encode(@Nullable ByteBuffer json, @Nullable SchemaChoice choice) {
+      if (json == null || choice == null) {
+        return json;
+      }
+      if (growthBytes > GROWTH_BYTES_MAX || spentNanos > NANOS_MAX) {
+        throw new HttpFailure(
+            413,
+            413,
+            "these records take too much memory or time by their schema: send fewer at once");
+      }
+      SchemaVersion schema = version(choice);
+      long beginNanos = clock.monotonicNanos();
+      try {
+        byte[] bytes =
+            Envelope.write(schema.id(), store.codecs().of(store.known(), schema.content()), json);
+        growthBytes += bytes.length - json.remaining();
+        return ByteBuffer.wrap(bytes);
+      } catch (InvalidPayloadException wrong) {
+        throw new HttpFailure(
+            422,
+            NOT_CONVERTED,
+            "the %s does not go with schema %d: %s"
+                .formatted(choice.isKey() ? "key" : "value", schema.id(), wrong.getMessage()));
+      } finally {
+        spentNanos += clock.monotonicNanos() - beginNanos;
+      }
+    }
+  }
+}

@@ -1,0 +1,110 @@
+package io.milena.log.batch;
+
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import org.apache.kafka.common.header.Header;
+import org.apache.kafka.common.header.internals.RecordHeader;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.utils.Utils;
+import org.apache.kafka.common.utils.internals.ByteUtils;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Shows the keys and values of a producer's batch to a rule from outside of the log, one record in
+ * memory at a time, whatever the bytes are.
+ */
+public final class RecordInspection {
+
+  private static final int RECORD_BYTES_MAX = 16 << 20;
+
+  /** What records have to be like. */
+  public interface Rule {
+    /** Whether it needs a header: a record may have millions. */
+    boolean needs(String header);
+
+    /**
+     * What is wrong with a record; null for nothing.
+     *
+     * @param headers the last of each name that it needs
+     */
+    @Nullable String fault(@Nullable ByteBuffer key, @Nullable ByteBuffer value, Header[] headers);
+  }
+
+  private RecordInspection() {}
+
+  /**
+   * Why the first batch is refused, with the records at fault (KIP-467); null if it is not.
+   *
+   * @param isLate asked before each record whether to give up
+   */
+  public static AppendOutcome.@Nullable Rejected refusal(
+      MemoryRecords records, Rule rule, BooleanSupplier isLate) {
+    ByteBuffer batch = records.buffer();
+    int at = batch.position();
+    try {
+      int size = BatchLayout.sizeBytes(batch, at);
+      AppendOutcome.Rejected bomb = CompressedBatches.checkSnappyFrames(batch, at, size);
+      if (bomb != null) {
+        return bomb;
+      }
+      try (DataInputStream in = new DataInputStream(CompressedBatches.unpack(batch, at, size))) {
+        return refusal(in, BatchLayout.recordCount(batch, at), rule, isLate);
+      }
+    } catch (IOException | RuntimeException unreadable) {
+      // Of a batch that is malformed the log says more.
+      return new AppendOutcome.Rejected(
+          Errors.INVALID_RECORD, "the records cannot be validated: " + unreadable);
+    }
+  }
+
+  private static AppendOutcome.@Nullable Rejected refusal(
+      DataInputStream in, int count, Rule rule, BooleanSupplier isLate) throws IOException {
+    RecordFaults faults = RecordFaults.withoutRules();
+    for (int i = 0; i < count; i++) {
+      int size = ByteUtils.readVarint(in);
+      if (size > RECORD_BYTES_MAX) {
+        faults.add(
+            i, "it has %d bytes, and at most %d are validated".formatted(size, RECORD_BYTES_MAX));
+        break;
+      }
+      if (isLate.getAsBoolean()) {
+        faults.add(i, "validating the batch takes too long: send smaller ones");
+        break;
+      }
+      byte[] record = new byte[size];
+      in.readFully(record);
+      String fault = fault(ByteBuffer.wrap(record), rule);
+      if (fault != null) {
+        faults.add(i, fault);
+      }
+    }
+    return faults.rejection();
+  }
+
+  private static @Nullable String fault(ByteBuffer record, Rule rule) {
+    record.get(); // attributes
+    ByteUtils.readVarlong(record); // timestamp
+    ByteUtils.readVarint(record); // offset
+    ByteBuffer key = field(record);
+    ByteBuffer value = field(record);
+    List<Header> headers = new ArrayList<>();
+    for (int left = ByteUtils.readVarint(record); left > 0; left--) {
+      String name = Utils.utf8(field(record));
+      ByteBuffer content = field(record);
+      if (rule.needs(name)) {
+        headers.removeIf(each -> each.key().equals(name));
+        headers.add(new RecordHeader(name, Utils.toNullableArray(content)));
+      }
+    }
+    return rule.fault(key, value, headers.toArray(Header[]::new));
+  }
+
+  private static @Nullable ByteBuffer field(ByteBuffer record) {
+    return Utils.readBytes(record, ByteUtils.readVarint(record));
+  }
+}

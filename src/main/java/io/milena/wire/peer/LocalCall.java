@@ -1,0 +1,144 @@
+package io.milena.wire.peer;
+
+import io.milena.security.Authorizer;
+import io.milena.wire.handler.ApiHandler;
+import io.milena.wire.handler.Caller;
+import io.milena.wire.handler.RequestContext;
+import java.net.InetSocketAddress;
+import java.util.ArrayDeque;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicLong;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.RequestHeader;
+import org.apache.kafka.common.security.auth.KafkaPrincipal;
+
+/**
+ * A request to a handler of this very node, in place of a connection: what runs for it runs one at
+ * a time.
+ */
+public final class LocalCall implements RequestContext {
+
+  private static final AtomicLong NEXT_ID = new AtomicLong(Long.MAX_VALUE / 2);
+
+  /** Runs tasks later. */
+  @FunctionalInterface
+  public interface Timers {
+    TimerTask schedule(long delayMs, Runnable task);
+  }
+
+  private final RequestHeader header;
+  private final Caller client;
+  private final String listenerName;
+  private final Executor executor;
+  private final Timers timers;
+  private final long id = NEXT_ID.incrementAndGet();
+  private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
+  private boolean running;
+
+  /**
+   * @param client whose rights count
+   * @param listenerName clients of which listener to answer as
+   * @param executor runs the handler and what waits for it
+   */
+  public LocalCall(
+      RequestHeader header, Caller client, String listenerName, Executor executor, Timers timers) {
+    this.header = header;
+    this.client = client;
+    this.listenerName = listenerName;
+    this.executor = executor;
+    this.timers = timers;
+  }
+
+  /** The answer, on one of the executor's threads; fails as the handler does. */
+  public <T extends ApiMessage> CompletionStage<T> ask(
+      ApiHandler handler, ApiMessage request, Class<T> answer) {
+    CompletableFuture<T> result = new CompletableFuture<>();
+    execute(() -> {
+      try {
+        handler
+            .handle(this, request)
+            .whenCompleteAsync(
+                (value, failure) -> {
+                  if (failure != null) {
+                    result.completeExceptionally(Errors.maybeUnwrapException(failure));
+                  } else {
+                    result.complete(answer.cast(value));
+                  }
+                },
+                executor);
+      } catch (RuntimeException failure) {
+        result.completeExceptionally(failure);
+      }
+    });
+    return result;
+  }
+
+  @Override
+  public RequestHeader header() {
+    return header;
+  }
+
+  @Override
+  public KafkaPrincipal principal() {
+    return client.principal();
+  }
+
+  @Override
+  public Authorizer authorizer() {
+    return client.authorizer();
+  }
+
+  @Override
+  public InetSocketAddress clientAddress() {
+    return client.clientAddress();
+  }
+
+  @Override
+  public long connectionId() {
+    return id;
+  }
+
+  @Override
+  public String listenerName() {
+    return listenerName;
+  }
+
+  @Override
+  public TimerTask schedule(long delayMs, Runnable task) {
+    return timers.schedule(delayMs, () -> execute(task));
+  }
+
+  @Override
+  public void execute(Runnable task) {
+    synchronized (tasks) {
+      tasks.add(task);
+      if (running) {
+        return;
+      }
+      running = true;
+    }
+    executor.execute(this::drain);
+  }
+
+  private void drain() {
+    while (true) {
+      Runnable next;
+      synchronized (tasks) {
+        next = tasks.poll();
+        if (next == null) {
+          running = false;
+          return;
+        }
+      }
+      next.run();
+    }
+  }
+
+  @Override
+  public void onClose(Runnable task) {
+    // Nobody hangs up on a call from within: it is answered, or times out by itself.
+  }
+}

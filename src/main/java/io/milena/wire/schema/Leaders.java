@@ -1,0 +1,141 @@
+package io.milena.wire.schema;
+
+import io.milena.metadata.command.MetadataService;
+import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.NodeImage;
+import io.milena.security.Authorizer;
+import io.milena.wire.PrivateClient;
+import io.milena.wire.handler.ApiHandler;
+import io.milena.wire.handler.Caller;
+import io.milena.wire.handler.ConnectionContext;
+import io.milena.wire.handler.PrivateApi;
+import io.milena.wire.peer.LocalCall;
+import io.milena.wire.peer.PeerCalls;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.LeaderNotAvailableException;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.requests.RequestHeader;
+import org.apache.kafka.common.security.auth.KafkaPrincipal;
+
+/**
+ * Asks whoever leads a partition, this node or another, with a node's rights. It has one thread, on
+ * which all answers come, and connections of its own.
+ */
+final class Leaders implements AutoCloseable {
+
+  private static final String CLIENT_ID = "milena-schemas";
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+  private record Self(
+      KafkaPrincipal principal, Authorizer authorizer, InetSocketAddress clientAddress)
+      implements Caller {}
+
+  private static final Caller SELF =
+      new Self(
+          KafkaPrincipal.ANONYMOUS,
+          Authorizer.NONE,
+          new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+
+  private final int nodeId;
+  private final MetadataService metadata;
+  private final PrivateClient nodes;
+  private final PeerCalls peers;
+  private final SchemaAppendApi appends;
+  private final Map<ApiKeys, ApiHandler> handlers = new EnumMap<>(ApiKeys.class);
+  private final ScheduledThreadPoolExecutor thread =
+      new ScheduledThreadPoolExecutor(
+          1,
+          Thread.ofPlatform().daemon().name("milena-schema-log").factory(),
+          new ThreadPoolExecutor.DiscardPolicy());
+
+  Leaders(
+      int nodeId,
+      MetadataService metadata,
+      PrivateClient nodes,
+      List<ApiHandler> apis,
+      SchemaAppendApi appends) {
+    this.nodeId = nodeId;
+    this.metadata = metadata;
+    this.nodes = nodes;
+    this.peers = new PeerCalls(metadata, nodes);
+    this.appends = appends;
+    apis.forEach(each -> handlers.put(each.api(), each));
+    thread.setRemoveOnCancelPolicy(true);
+    thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+  }
+
+  private Optional<NodeImage> of(TopicPartition partition) {
+    MetadataImage image = metadata.image();
+    return Optional.ofNullable(image.topic(partition.topic()))
+        .map(topic -> image.replicaSetOf(topic.partitions().get(partition.partition())))
+        .map(set -> image.nodes().get(set.leader()))
+        .filter(leader -> !leader.fenced());
+  }
+
+  /** Asks in the newest version that is served here; fails at once where nobody leads. */
+  <T extends ApiMessage> CompletionStage<T> ask(
+      TopicPartition partition, ApiMessage request, Class<T> answer) {
+    ApiKeys api = ApiKeys.forId(request.apiKey());
+    ApiHandler handler = Objects.requireNonNull(handlers.get(api));
+    Optional<NodeImage> leader = of(partition);
+    if (leader.isEmpty()) {
+      return CompletableFuture.failedFuture(
+          new LeaderNotAvailableException(partition + " has no leader"));
+    }
+    short version = handler.maxVersion();
+    return leader.get().id() == nodeId
+        ? new LocalCall(
+                new RequestHeader(api, version, CLIENT_ID, 0), SELF, "", thread, this::after)
+            .ask(handler, request, answer)
+        : peers
+            .call(null, leader.get().id(), api, version, CLIENT_ID, request, answer, TIMEOUT)
+            .whenCompleteAsync((_, _) -> {}, thread);
+  }
+
+  /** Has records appended to {@code _schemas} if it ends at an offset, and waits for that. */
+  SchemaAppendApi.Outcome append(long expectedEnd, MemoryRecords records) throws IOException {
+    NodeImage leader =
+        of(SchemaLog.PARTITION).orElseThrow(() -> new IOException("it has no leader"));
+    if (leader.id() == nodeId) {
+      return appends.inTurn(expectedEnd, records).join();
+    }
+    NodeImage.Endpoint endpoint = leader.endpointForNodes();
+    return SchemaAppendApi.Outcome.of(
+        nodes.ask(
+            new InetSocketAddress(endpoint.host(), endpoint.port()),
+            PrivateApi.SCHEMA_APPEND,
+            SchemaAppendApi.VERSION,
+            SchemaAppendApi.request(expectedEnd, records),
+            2 * SchemaAppendApi.TIMEOUT_MS));
+  }
+
+  /** Runs a task on the thread of the answers. */
+  ConnectionContext.TimerTask after(long delayMs, Runnable task) {
+    Future<?> timer = thread.schedule(task, delayMs, TimeUnit.MILLISECONDS);
+    return () -> timer.cancel(false);
+  }
+
+  @Override
+  public void close() {
+    // No interrupt: that would close the file of a segment that is being read.
+    thread.shutdown();
+    peers.close();
+  }
+}

@@ -1,0 +1,154 @@
+package io.milena.wire.schema;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import io.milena.schema.SchemaContent;
+import io.milena.schema.Schemas;
+import io.milena.schema.type.Referred;
+import io.milena.wire.PrivateClient;
+import io.milena.wire.handler.Caller;
+import io.milena.wire.handler.ConnectionContext;
+import io.milena.wire.handler.MalformedFrameException;
+import io.milena.wire.handler.PrivateAnswer;
+import io.milena.wire.handler.PrivateApi;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.utils.Utils;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * SCHEMA: what {@code bin/milena produce} and {@code consume} need of the registry, at the listener
+ * and by the login that they use anyway. A {@link Question} and its {@link Answer} are JSON.
+ */
+public final class SchemaApi implements PrivateApi {
+
+  private static final short VERSION = 0;
+  private static final int QUESTION_BYTES_MAX = 4 << 20;
+
+  private final Supplier<SchemaStore> store;
+
+  /** For the schema of a GUID, or else the one that is chosen for a topic. */
+  public record Question(String topic, SchemaChoice choice, @Nullable UUID guid) {}
+
+  /**
+   * A schema with all that it refers to.
+   *
+   * @param version of the subject; -1 where it was asked for by its GUID
+   * @param refusal why there is none; null if there is one
+   */
+  public record Answer(
+      int id,
+      int version,
+      String type,
+      String text,
+      List<Referred> referred,
+      @Nullable String refusal) {}
+
+  /** Made at the first question, not when a node starts. */
+  private static final class Json {
+    static final JsonMapper MAPPER =
+        JsonMapper.builder()
+            .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+            .defaultPropertyInclusion(
+                JsonInclude.Value.construct(JsonInclude.Include.NON_NULL, null))
+            .build();
+
+    private Json() {}
+  }
+
+  SchemaApi(Supplier<SchemaStore> store) {
+    this.store = store;
+  }
+
+  /** Asks a node, as {@link PrivateClient#ask} does. */
+  public static Answer ask(
+      PrivateClient client, InetSocketAddress node, Question question, int timeoutMs)
+      throws IOException {
+    ByteBuffer body = ByteBuffer.wrap(Json.MAPPER.writeValueAsBytes(question));
+    return Json.MAPPER.readValue(
+        Utils.toArray(client.ask(node, SCHEMA, VERSION, body, timeoutMs)), Answer.class);
+  }
+
+  @Override
+  public short key() {
+    return SCHEMA;
+  }
+
+  @Override
+  public String name() {
+    return "SCHEMA";
+  }
+
+  @Override
+  public Asker askedBy() {
+    return Asker.USER;
+  }
+
+  @Override
+  public short minVersion() {
+    return VERSION;
+  }
+
+  @Override
+  public short maxVersion() {
+    return VERSION;
+  }
+
+  @Override
+  public CompletionStage<? extends PrivateAnswer> handle(
+      ConnectionContext context, short version, ByteBuffer body) throws MalformedFrameException {
+    if (body.remaining() > QUESTION_BYTES_MAX) {
+      throw new MalformedFrameException("a schema has at most " + QUESTION_BYTES_MAX + " bytes");
+    }
+    byte[] question = Utils.toArray(body);
+    return CompletableFuture.completedFuture((Caller) context)
+        .thenComposeAsync(caller -> answer(caller, question))
+        .exceptionally(failure ->
+            new Answer(
+                -1,
+                -1,
+                "",
+                "",
+                List.of(),
+                String.valueOf(Errors.maybeUnwrapException(failure).getMessage())))
+        .thenApply(
+            answer -> PrivateAnswer.of(Utils.utf8(Json.MAPPER.valueToTree(answer).toString())));
+  }
+
+  private CompletionStage<Answer> answer(Caller caller, byte[] json) {
+    Question question;
+    try {
+      question = Json.MAPPER.readValue(json, Question.class);
+    } catch (IOException wrong) {
+      return CompletableFuture.failedFuture(wrong);
+    }
+    UUID guid = question.guid();
+    return guid == null
+        ? question
+            .choice()
+            .resolve(store.get(), caller, question.topic())
+            .thenApply(found -> answer(found.id(), found.version(), found.content()))
+        : store
+            .get()
+            .read(registry -> SubjectRights.visible(caller, registry.schema(guid), guid))
+            .thenApply(found -> answer(found.id(), -1, found.content()));
+  }
+
+  private Answer answer(int id, int version, SchemaContent content) {
+    return new Answer(
+        id,
+        version,
+        content.type(),
+        content.text(),
+        new Schemas(store.get().known()).referred(content),
+        null);
+  }
+}
