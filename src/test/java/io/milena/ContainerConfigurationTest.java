@@ -63,6 +63,7 @@ class ContainerConfigurationTest {
         .containsOnly(
             Map.entry("log.dirs", "/data"),
             Map.entry("listeners", "INSIDE://:19092,OUTSIDE://:9092"),
+            Map.entry("milena.http", "off"),
             Map.entry("a_b-c.d", "x=1"),
             Map.entry("num.partitions", "3"),
             Map.entry("milena.cluster.id", "4L6g3nShT-eMCtK--X86sw"));
@@ -79,7 +80,7 @@ class ContainerConfigurationTest {
                 "KAFKA_SERVICE_HOST", "10.0.0.1",
                 "KAFKA_PORT", "tcp://10.0.0.1:9092",
                 "KAFKA_PORT_9092_TCP", "tcp://10.0.0.1:9092"));
-    assertThat(settings).containsOnlyKeys("log.dirs", "listeners", "advertised.listeners");
+    assertThat(settings).containsOnlyKeys("log.dirs", "listeners", "advertised.listeners", "milena.http");
     assertThat(settings).containsEntry("advertised.listeners", "PLAINTEXT://localhost:9092");
   }
 
@@ -100,6 +101,7 @@ class ContainerConfigurationTest {
         .containsOnly(
             Map.entry("listeners", "PLAINTEXT://:9094"),
             Map.entry("log.dirs", "/data"),
+            Map.entry("milena.http", "off"),
             Map.entry("num.partitions", "5"));
   }
 }

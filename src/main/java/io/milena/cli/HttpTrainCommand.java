@@ -43,6 +43,7 @@ final class HttpTrainCommand implements Callable<Integer> {
       post(topics + "/" + TOPIC + "/records", "application/json", version3);
     }
     get("/stream?topics=" + TOPIC + "&from=earliest&follow=false&limit=10000");
+    get("/records?topic=" + TOPIC + "&text=order");
     get("/log/" + TOPIC + "/0/segments");
     get("/metrics");
     return ExitCode.OK;
