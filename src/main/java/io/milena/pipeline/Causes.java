@@ -70,7 +70,7 @@ public final class Causes {
                 + " .*")) {
       innermost = causes.getLast().replaceFirst("^(\\w+\\.)+", ""); // Their message is a bare name.
     }
-    String said = shortened(innermost.replaceFirst("\\.$", ""), LENGTH_MAX);
+    String said = shortened(innermost.replaceFirst("[.:]$", ""), LENGTH_MAX);
     String all = String.join("\n", causes);
     return REMEDIES.stream()
         .filter(remedy -> remedy.sign.matcher(all).find())

@@ -102,6 +102,17 @@ class ConnectChainIT {
   }
 
   @Test
+  void aDatabaseThatWouldNotTellOfItsChangesIsFoundOut() throws Exception {
+    chain.sql("SET GLOBAL binlog_format = STATEMENT");
+    try {
+      assertThat(faults("shop", chain.text("shop")))
+          .contains("shop.properties:3: the server does not log changes of rows");
+    } finally {
+      chain.sql("SET GLOBAL binlog_format = ROW");
+    }
+  }
+
+  @Test
   void aJdbcSinkIsToldOfItsPasswordItsTopicAndRecordsWithoutSchemas() throws Exception {
     String text =
         """

@@ -39,7 +39,9 @@ final class ConverterAdvice {
     } else if (Arrays.equals(new String(bytes, UTF_8).getBytes(UTF_8), bytes)) {
       advice = "SIDEs are plain text: set SIDE.converter = StringConverter";
     } else {
-      advice = "SIDEs are no text: set SIDE.converter = ByteArrayConverter";
+      advice =
+          "SIDEs are no text: set SIDE.converter ="
+              + " org.apache.kafka.connect.converters.ByteArrayConverter";
     }
     return "the " + advice.replace("SIDE", side);
   }

@@ -7,11 +7,8 @@ import io.milena.connect.search.SearchSinkConnector;
 import io.milena.pipeline.Causes;
 import io.milena.pipeline.Finding;
 import io.milena.pipeline.Pipeline;
-import java.sql.Driver;
 import java.sql.SQLException;
-import java.util.Map;
-import java.util.Properties;
-import java.util.ServiceLoader;
+import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.regex.Pattern;
 
@@ -48,7 +45,9 @@ final class LoginStep {
 
   /** Notes a failed login, at the setting that is most likely wrong. */
   static void refused(Trial trial, String blamed, String complaint) {
-    String said = Causes.sentence(complaint);
+    String said =
+        Causes.sentence(
+            complaint.replaceAll("\\s+", " ").replaceFirst("^Error [^:]*validat[^:]*: ", ""));
     if (DENIED.matcher(complaint).find()) {
       String secret =
           trial.pipeline.settings().keySet().stream()
@@ -61,7 +60,10 @@ final class LoginStep {
           "%s: check the user and %s"
               .formatted(said, secret.equals(blamed) ? "the password" : secret));
     } else {
-      trial.fault(LOGIN, blamed, said + ": check the address, and that the worker can reach it");
+      trial.fault(
+          LOGIN,
+          blamed,
+          said + ": check the address and the database, and that the worker can reach them");
     }
   }
 
@@ -88,30 +90,18 @@ final class LoginStep {
           LOGIN, SKIPPED, "", "tried only as far as this connector does when it checks its values");
     } else if (trial.hasFault(Finding.Step.VALUES)) {
       trial.add(LOGIN, SKIPPED, "", "nothing is known against it, but values are wrong");
+    } else if (trial.isDebeziumSource()) {
+      ChangeLogCheck.run(trial);
     }
   }
 
   /** Whether there is a driver. */
   private boolean logInByJdbc() throws SQLException {
-    Properties login = new Properties();
-    Map.of(
-            "connection.user",
-            "user",
-            "connection.username",
-            "user",
-            "connection.password",
-            "password")
-        .forEach((setting, property) -> {
-          if (trial.settings.containsKey(setting)) {
-            login.setProperty(property, trial.setting(setting));
-          }
-        });
-    for (Driver driver : ServiceLoader.load(Driver.class, trial.loader())) {
-      if (driver.acceptsURL(trial.setting(URL))) {
-        driver.connect(trial.setting(URL), login).close();
-        return true;
-      }
+    Optional<java.sql.Connection> connection =
+        Jdbc.connect(trial, trial.setting(URL), "connection.");
+    if (connection.isPresent()) {
+      connection.get().close();
     }
-    return false;
+    return connection.isPresent();
   }
 }
