@@ -45,6 +45,9 @@
     <re2j.version>1.8</re2j.version>
     <pcollections.version>5.0.0</pcollections.version>
     <jspecify.version>1.0.0</jspecify.version>
+    <preact.version>10.28.0</preact.version>
+    <htm.version>3.1.1</htm.version>
+    <uplot.version>1.6.30</uplot.version>
     <skipITs>false</skipITs>
     <skipUnitTests>false</skipUnitTests>
     <!-- What `mvn verify` leaves out: the faults that take minutes. -->
@@ -59,6 +62,7 @@
     <jsonschema.version>1.5.9</jsonschema.version>
     <micrometer.version>1.15.5</micrometer.version>
     <jmh.version>1.37</jmh.version>
+    <axe.version>4.6.3</axe.version>
     <errorprone.version>2.50.0</errorprone.version>
     <nullaway.version>0.14.3</nullaway.version>
     <googlejavaformat.version>2.0.0</googlejavaformat.version>
@@ -358,6 +362,13 @@
       <version>${googlejavaformat.version}</version>
       <scope>test</scope>
     </dependency>
+    <!-- Checks in a browser that the console's pages are accessible. -->
+    <dependency>
+      <groupId>org.webjars.npm</groupId>
+      <artifactId>axe-core</artifactId>
+      <version>${axe.version}</version>
+      <scope>test</scope>
+    </dependency>
     <dependency>
       <groupId>org.openjdk.jmh</groupId>
       <artifactId>jmh-core</artifactId>
@@ -367,6 +378,13 @@
   </dependencies>
 
   <build>
+    <resources>
+      <resource><directory>src/main/resources</directory></resource>
+      <resource>
+        <directory>src/main/console</directory>
+        <targetPath>console</targetPath>
+      </resource>
+    </resources>
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
@@ -552,6 +570,39 @@
         <artifactId>maven-dependency-plugin</artifactId>
         <version>3.9.0</version>
         <executions>
+          <execution>
+            <!-- The five files of others that the console is made with, as they are. -->
+            <id>console-libraries</id>
+            <phase>process-resources</phase>
+            <goals><goal>unpack</goal></goals>
+            <configuration>
+              <outputDirectory>${project.build.outputDirectory}/console/vendor</outputDirectory>
+              <overWriteReleases>true</overWriteReleases>
+              <artifactItems>
+                <artifactItem>
+                  <groupId>org.webjars.npm</groupId>
+                  <artifactId>preact</artifactId>
+                  <version>${preact.version}</version>
+                  <includes>**/preact.module.js,**/hooks.module.js</includes>
+                  <fileMappers><org.codehaus.plexus.components.io.filemappers.FlattenFileMapper/></fileMappers>
+                </artifactItem>
+                <artifactItem>
+                  <groupId>org.mvnpm</groupId>
+                  <artifactId>htm</artifactId>
+                  <version>${htm.version}</version>
+                  <includes>**/htm.module.js</includes>
+                  <fileMappers><org.codehaus.plexus.components.io.filemappers.FlattenFileMapper/></fileMappers>
+                </artifactItem>
+                <artifactItem>
+                  <groupId>org.webjars.npm</groupId>
+                  <artifactId>uplot</artifactId>
+                  <version>${uplot.version}</version>
+                  <includes>**/uPlot.iife.min.js,**/uPlot.min.css</includes>
+                  <fileMappers><org.codehaus.plexus.components.io.filemappers.FlattenFileMapper/></fileMappers>
+                </artifactItem>
+              </artifactItems>
+            </configuration>
+          </execution>
           <execution>
             <id>runtime-libraries</id>
             <phase>package</phase>

@@ -77,7 +77,7 @@ class ArchitectureTest {
               "io.milena.coordinator.actor",
               "io.milena.group.actor")
           .layer("cluster")
-          .definedBy("io.milena.cluster")
+          .definedBy("io.milena.cluster", "io.milena.monitor")
           .layer("schema")
           .definedBy("io.milena.schema..")
           .layer("pipeline")
@@ -169,6 +169,7 @@ class ArchitectureTest {
               "io.milena.coordinator",
               "io.milena.quota",
               "io.milena.group",
+              "io.milena.monitor",
               "io.milena.schema..")
           .should()
           .callMethod(System.class, "currentTimeMillis")

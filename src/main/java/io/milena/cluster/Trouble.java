@@ -1,6 +1,8 @@
 package io.milena.cluster;
 
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -116,22 +118,32 @@ public record Trouble(
   }
 
   /** What is known of the nodes. */
-  private record Nodes(Map<Integer, NodeState> states, List<Hindrance> hindrances) {
+  private record Nodes(
+      Map<Integer, NodeState> states,
+      Map<Replica, Hindrance> hindrances,
+      Set<Integer> withoutSpace) {
+
+    private record Replica(int node, String topic, int partition) {}
+
+    Nodes(Map<Integer, NodeState> states, List<Hindrance> told) {
+      this(states, new HashMap<>(), new HashSet<>());
+      for (Hindrance each : told) {
+        hindrances.putIfAbsent(new Replica(each.node(), each.topic(), each.partition()), each);
+        if (each.withoutSpace()) {
+          withoutSpace.add(each.node());
+        }
+      }
+    }
 
     Hindrance ofLeader(PartitionState partition) {
-      return hindrances.stream()
-          .filter(each ->
-              each.node() == partition.leader()
-                  && each.partition() == partition.partition()
-                  && each.topic().equals(partition.topic()))
-          .findFirst()
-          .orElseGet(() ->
-              new Hindrance(
-                  partition.leader(), partition.topic(), partition.partition(), false, List.of()));
+      return hindrances.getOrDefault(
+          new Replica(partition.leader(), partition.topic(), partition.partition()),
+          new Hindrance(
+              partition.leader(), partition.topic(), partition.partition(), false, List.of()));
     }
 
     boolean isWithoutSpace(int node) {
-      return hindrances.stream().anyMatch(each -> each.node() == node && each.withoutSpace());
+      return withoutSpace.contains(node);
     }
 
     String asMissing(int node) {

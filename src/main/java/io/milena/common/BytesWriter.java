@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.io.ByteArrayOutputStream;
 import java.util.Collection;
 import java.util.Optional;
+import java.util.function.Consumer;
 import org.apache.kafka.common.Uuid;
 
 /**
@@ -65,6 +66,12 @@ public final class BytesWriter {
     for (int value : values) {
       number(value);
     }
+  }
+
+  /** Their number, then each as {@code item} writes it. */
+  public <T> void list(Collection<T> items, Consumer<T> item) {
+    number(items.size());
+    items.forEach(item);
   }
 
   private void int64(long value) {

@@ -22,7 +22,6 @@ import java.util.Optional;
 import java.util.Set;
 import org.apache.kafka.common.message.DescribeGroupsResponseData.DescribedGroup;
 import org.apache.kafka.common.message.DescribeGroupsResponseData.DescribedGroupMember;
-import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
@@ -46,6 +45,15 @@ public final class ClassicGroup implements Coordinated {
 
   /** The newest stored generation, null when there is none: then no tombstone is needed either. */
   private @Nullable GroupMetadata stored;
+
+  /** The members as they were last listed: commits are many, and change none of them. */
+  private List<GroupStatus.MemberStatus> listedMembers = List.of();
+
+  private @Nullable MembersVersion listedMembersVersion;
+
+  private record MembersVersion(GroupState state, int generation, long changes) {}
+
+  private record Version(MembersVersion members, long offsetChanges) {}
 
   public ClassicGroup(String groupId, GroupConfig config) {
     this.groupId = groupId;
@@ -243,21 +251,40 @@ public final class ClassicGroup implements Coordinated {
 
   @Override
   public @Nullable Object listedState() {
-    return exists() ? rebalance.state() : null;
+    return exists() ? new Version(membersVersion(), offsets.table().changes()) : null;
   }
 
-  /** The group's line of ListGroups. */
+  private MembersVersion membersVersion() {
+    return new MembersVersion(rebalance.state(), rebalance.generation(), members.changes());
+  }
+
   @Override
-  public Optional<ListedGroup> listed() {
+  public Optional<GroupStatus> listed() {
     if (!exists() || isDead()) {
       return Optional.empty();
     }
+    if (!membersVersion().equals(listedMembersVersion)) {
+      listedMembersVersion = membersVersion();
+      listedMembers =
+          members.all().stream()
+              .map(each ->
+                  new GroupStatus.MemberStatus(
+                      each.memberId,
+                      each.clientId,
+                      each.clientHost,
+                      rebalance.awaits(each),
+                      each.assignment))
+              .toList();
+    }
     return Optional.of(
-        new ListedGroup()
-            .setGroupId(groupId)
-            .setProtocolType(members.protocolType() == null ? "" : members.protocolType())
-            .setGroupState(rebalance.state().protocolName())
-            .setGroupType(TYPE));
+        new GroupStatus(
+            groupId,
+            members.protocolType() == null ? "" : members.protocolType(),
+            rebalance.state(),
+            rebalance.stateTimestampMs(),
+            listedMembers,
+            rebalance.causes(),
+            offsets.table().all()));
   }
 
   // ---- what happens without a request

@@ -58,7 +58,8 @@ final class JoinRules {
       rebalance.remove(member, out);
     }
     if (member != null || pendingWent) {
-      rebalance.afterRemoval(member != null, now, out);
+      rebalance.afterRemoval(
+          member == null ? null : member.name() + " was beyond group.max.size", now, out);
     }
   }
 
@@ -113,7 +114,7 @@ final class JoinRules {
     rebalance.noteNewMember();
     members.add(member, request.data().protocolType());
     rebalance.keepAlive(member, now, config.newMemberJoinTimeoutMs());
-    rebalance.prepareOrComplete(now, out);
+    rebalance.prepareOrComplete(member.name() + " joined", now, out);
   }
 
   private void rejoin(
@@ -147,7 +148,7 @@ final class JoinRules {
         request.rebalanceTimeoutMs(),
         request.data().sessionTimeoutMs(),
         requestId);
-    rebalance.prepareOrComplete(now, out);
+    rebalance.prepareOrComplete(member.did("joined again", request.data().reason()), now, out);
   }
 
   private void replaceStatic(
@@ -179,11 +180,12 @@ final class JoinRules {
         if (members.selectProtocol().equals(rebalance.protocol())) {
           keepAssignment(requestId, request, former, current, formerLeader, out);
         } else {
-          rebalance.prepare(now, out);
+          rebalance.prepare(current.name() + " came back with other assignors", now, out);
         }
       }
       // The leader may be assigning to the former id at this moment.
-      case COMPLETING_REBALANCE -> rebalance.prepare(now, out);
+      case COMPLETING_REBALANCE ->
+          rebalance.prepare(current.name() + " came back during a rebalance", now, out);
       case PREPARING_REBALANCE -> rebalance.maybeComplete(now, out);
       case EMPTY, DEAD ->
           throw new IllegalStateException("a group without members has " + former.memberId);

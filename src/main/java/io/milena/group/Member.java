@@ -14,6 +14,9 @@ final class Member {
 
   static final byte[] NO_BYTES = {};
 
+  /** Of what clients say of themselves, so many characters are kept for people (KIP-800). */
+  private static final int SAID_MAX = 255;
+
   final String memberId;
   final @Nullable String groupInstanceId;
   final String clientId;
@@ -88,6 +91,27 @@ final class Member {
         sessionTimeoutMs,
         metadataOf(protocol),
         storedAssignment);
+  }
+
+  /** For people. */
+  String name() {
+    return name(clientId, clientHost);
+  }
+
+  static String name(String clientId, String clientHost) {
+    return cut(clientId) + " at " + clientHost.substring(clientHost.indexOf('/') + 1);
+  }
+
+  /** What it did, for people, with the reason that it gave, if any. */
+  String did(String what, @Nullable String reason) {
+    return name()
+        + " "
+        + what
+        + (reason == null || reason.isEmpty() ? "" : " (" + cut(reason) + ")");
+  }
+
+  private static String cut(String said) {
+    return said.substring(0, Math.min(said.length(), SAID_MAX));
   }
 
   boolean isStatic() {

@@ -100,7 +100,7 @@ final class MemberRules {
       rebalance.settle(append.assignments(), now, out);
     } else {
       rebalance.resetAssignments(WriteErrors.toClient(error), now, out);
-      rebalance.prepare(now, out);
+      rebalance.prepare("its assignment could not be stored: " + error, now, out);
     }
   }
 
@@ -137,7 +137,7 @@ final class MemberRules {
       return;
     }
     List<MemberResponse> responses = new ArrayList<>();
-    boolean membersWent = false;
+    String cause = null;
     boolean anyWent = false;
     for (MemberIdentity identity : request.data().members()) {
       Errors error;
@@ -149,7 +149,7 @@ final class MemberRules {
         Member member = find(identity);
         if (error == Errors.NONE && member != null) {
           rebalance.remove(member, out);
-          membersWent = true;
+          cause = member.did("left", identity.reason());
           anyWent = true;
         }
       }
@@ -161,7 +161,7 @@ final class MemberRules {
     }
     out.reply(requestId, new LeaveGroupResponseData().setMembers(responses));
     if (anyWent) {
-      rebalance.afterRemoval(membersWent, now, out);
+      rebalance.afterRemoval(cause, now, out);
     }
   }
 

@@ -32,6 +32,7 @@ final class Membership {
 
   private final Map<String, Integer> offeredBy = new HashMap<>();
   private int awaitingJoinCount;
+  private long changes;
   private @Nullable String leaderId;
   private @Nullable String protocolType;
 
@@ -150,7 +151,13 @@ final class Membership {
     return requestId;
   }
 
+  /** Grows whenever a member comes, goes or joins again. */
+  long changes() {
+    return changes;
+  }
+
   private void count(Member member, int sign) {
+    changes++;
     for (Member.Protocol offered : member.protocols) {
       offeredBy.merge(offered.name(), sign, Integer::sum);
     }

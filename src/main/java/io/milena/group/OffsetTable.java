@@ -1,14 +1,14 @@
 package io.milena.group;
 
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
+import org.pcollections.PMap;
+import org.pcollections.TreePMap;
 
 /**
  * The committed offsets of a group, and those that wait for the end of a transaction. Changed by
@@ -20,13 +20,16 @@ final class OffsetTable {
   /** An offset that counts once its producer's transaction is committed. */
   private record Pending(long producerId, CommittedOffset offset) {}
 
-  private final Map<String, TreeMap<Integer, CommittedOffset>> offsets = new HashMap<>(4);
+  /** Persistent, so that each commit can be published without a copy of all the others. */
+  private PMap<String, PMap<Integer, CommittedOffset>> offsets = TreePMap.empty();
+
+  private long changes;
 
   /** In the order in which they were written; no later word about the partition is known. */
   private final Map<TopicPartition, List<Pending>> pending = new HashMap<>(0);
 
   @Nullable CommittedOffset find(String topic, int partition) {
-    TreeMap<Integer, CommittedOffset> ofTopic = offsets.get(topic);
+    PMap<Integer, CommittedOffset> ofTopic = offsets.get(topic);
     return ofTopic == null ? null : ofTopic.get(partition);
   }
 
@@ -44,9 +47,14 @@ final class OffsetTable {
     return pending.keySet();
   }
 
-  /** By topic, then partition; not to be changed. */
+  /** Grows whenever {@link #all} becomes another. */
+  long changes() {
+    return changes;
+  }
+
+  /** By topic, then partition; immutable. */
   Map<String, ? extends Map<Integer, CommittedOffset>> all() {
-    return Collections.unmodifiableMap(offsets);
+    return offsets;
   }
 
   void forEach(BiConsumer<TopicPartition, CommittedOffset> action) {
@@ -57,20 +65,21 @@ final class OffsetTable {
 
   void put(TopicPartition partition, CommittedOffset offset) {
     pending.remove(partition);
-    offsets
-        .computeIfAbsent(partition.topic(), _ -> new TreeMap<>())
-        .put(partition.partition(), offset);
+    replace(partition.topic(), of(partition.topic()).plus(partition.partition(), offset));
   }
 
   void remove(TopicPartition partition) {
     pending.remove(partition);
-    TreeMap<Integer, CommittedOffset> ofTopic = offsets.get(partition.topic());
-    if (ofTopic != null) {
-      ofTopic.remove(partition.partition());
-      if (ofTopic.isEmpty()) {
-        offsets.remove(partition.topic());
-      }
-    }
+    replace(partition.topic(), of(partition.topic()).minus(partition.partition()));
+  }
+
+  private PMap<Integer, CommittedOffset> of(String topic) {
+    return offsets.getOrDefault(topic, TreePMap.empty());
+  }
+
+  private void replace(String topic, PMap<Integer, CommittedOffset> ofTopic) {
+    offsets = ofTopic.isEmpty() ? offsets.minus(topic) : offsets.plus(topic, ofTopic);
+    changes++;
   }
 
   /** An offset was written within a transaction. */

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.apache.kafka.common.message.JoinGroupResponseData;
 import org.apache.kafka.common.message.JoinGroupResponseData.JoinGroupResponseMember;
 import org.apache.kafka.common.message.SyncGroupResponseData;
@@ -40,6 +41,7 @@ final class Rebalance {
   private Optional<Set<String>> subscribedTopics = Optional.empty();
 
   private boolean stopped;
+  private List<GroupStatus.Cause> causes = List.of();
 
   private long joinDeadlineMs = Member.NEVER;
 
@@ -84,6 +86,20 @@ final class Rebalance {
     return wakeAtMs;
   }
 
+  /** Of the last rebalances, the newest first. */
+  List<GroupStatus.Cause> causes() {
+    return causes;
+  }
+
+  /** Whether the rebalance that is under way cannot end without this member. */
+  boolean awaits(Member member) {
+    return switch (state) {
+      case PREPARING_REBALANCE -> !member.isAwaitingJoin();
+      case COMPLETING_REBALANCE -> members.isLeader(member.memberId);
+      case EMPTY, STABLE, DEAD -> false;
+    };
+  }
+
   /** Takes over a stored generation, in a group just loaded. */
   void restore(GroupMetadata stored, Moment now, Effects out) {
     generation = stored.generation();
@@ -102,7 +118,7 @@ final class Rebalance {
     subscribedTopics = members.subscribedTopics(protocol);
     state = members.isEmpty() ? GroupState.EMPTY : GroupState.STABLE;
     if (members.size() > config.maxSize()) {
-      prepare(now, out);
+      prepare("it had more members than group.max.size", now, out);
     }
   }
 
@@ -126,6 +142,7 @@ final class Rebalance {
     reviveAsEmpty();
     previousState = GroupState.EMPTY;
     generation = 0;
+    causes = List.of();
     protocol = null;
     stateTimestampMs = -1;
     subscribedTopics = Optional.empty();
@@ -201,7 +218,12 @@ final class Rebalance {
       remove(member, out);
     }
     if (pendingExpired || !expired.isEmpty()) {
-      afterRemoval(!expired.isEmpty(), now, out);
+      afterRemoval(
+          expired.isEmpty()
+              ? null
+              : expired.getFirst().name() + " sent no heartbeat within session.timeout.ms",
+          now,
+          out);
     }
   }
 
@@ -213,12 +235,16 @@ final class Rebalance {
     syncArrived(member.memberId);
   }
 
-  /** Goes on after members (or only pending ones) went. */
-  void afterRemoval(boolean membersWent, Moment now, Effects out) {
+  /**
+   * Goes on after members went.
+   *
+   * @param cause who went, and why; null where only pending ones did
+   */
+  void afterRemoval(@Nullable String cause, Moment now, Effects out) {
     switch (state) {
       case STABLE, COMPLETING_REBALANCE -> {
-        if (membersWent) {
-          prepare(now, out);
+        if (cause != null) {
+          prepare(cause, now, out);
         }
       }
       case PREPARING_REBALANCE -> maybeComplete(now, out);
@@ -229,9 +255,9 @@ final class Rebalance {
   // ---- joining
 
   /** A member was added or changed: begins a rebalance, or finishes the one there is. */
-  void prepareOrComplete(Moment now, Effects out) {
+  void prepareOrComplete(String cause, Moment now, Effects out) {
     switch (state) {
-      case EMPTY, STABLE, COMPLETING_REBALANCE -> prepare(now, out);
+      case EMPTY, STABLE, COMPLETING_REBALANCE -> prepare(cause, now, out);
       case PREPARING_REBALANCE -> maybeComplete(now, out);
       case DEAD -> {}
     }
@@ -245,7 +271,11 @@ final class Rebalance {
   }
 
   /** Begins a rebalance: everyone has to join again. */
-  void prepare(Moment now, Effects out) {
+  void prepare(String cause, Moment now, Effects out) {
+    causes =
+        Stream.concat(Stream.of(new GroupStatus.Cause(now.wallClockMs(), cause)), causes.stream())
+            .limit(GroupStatus.REBALANCES_KEPT)
+            .toList();
     if (state == GroupState.COMPLETING_REBALANCE) {
       resetAssignments(Errors.REBALANCE_IN_PROGRESS, now, out);
     }
@@ -373,7 +403,7 @@ final class Rebalance {
     }
     awaitedSync.clear();
     if (!silent.isEmpty()) {
-      prepare(now, out);
+      prepare("a member did not ask for its assignment in time", now, out);
     }
   }
 

@@ -3,33 +3,25 @@ package io.milena.http;
 import akka.http.javadsl.model.HttpResponse;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.milena.cluster.Hindrance;
 import io.milena.cluster.LoadInfo;
-import io.milena.cluster.NodeState;
 import io.milena.cluster.PartitionState;
 import io.milena.cluster.Trouble;
-import io.milena.metadata.config.EffectiveConfigs;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.ReplicaSetImage;
+import io.milena.monitor.PartitionDiagnosis;
 import io.milena.transaction.LongTransaction;
 import io.milena.transaction.ProducerReport;
 import io.milena.wire.HindrancesClient;
-import java.net.InetSocketAddress;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.apache.kafka.common.acl.AclOperation;
-import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.message.DescribeQuorumResponseData;
 import org.apache.kafka.common.message.DescribeQuorumResponseData.ReplicaState;
 
@@ -40,10 +32,6 @@ import org.apache.kafka.common.message.DescribeQuorumResponseData.ReplicaState;
 final class ClusterEndpoint {
 
   private static final double MICROS_A_CORE = 1e6;
-
-  /** For waiting until other nodes answer. */
-  private static final Executor THREADS =
-      task -> Thread.ofVirtual().name("milena-http-cluster").start(task);
 
   private final HttpNode node;
 
@@ -59,7 +47,7 @@ final class ClusterEndpoint {
     exchange.client().requireOnCluster(AclOperation.DESCRIBE);
     KafkaApis apis = exchange.apis();
     return apis.metadataGroup()
-        .thenCombine(hindrances(), this::report)
+        .thenCombine(HindrancesClient.askAll(node.nodes(), node.metadata().image()), this::report)
         .thenCompose(report -> {
           // As with the command, nodes are asked only when something is amiss.
           return (report.path("troubles").isEmpty()
@@ -73,20 +61,6 @@ final class ClusterEndpoint {
                 return Answers.json(200, report);
               });
         });
-  }
-
-  /** What the nodes themselves say of their replicas. */
-  private CompletionStage<HindrancesClient.Told> hindrances() {
-    Map<Integer, InetSocketAddress> serving = new HashMap<>();
-    for (NodeImage each : node.metadata().image().nodes().values()) {
-      if (!each.fenced()) {
-        NodeImage.Endpoint endpoint = each.endpointForNodes();
-        serving.put(
-            each.id(), InetSocketAddress.createUnresolved(endpoint.host(), endpoint.port()));
-      }
-    }
-    return CompletableFuture.supplyAsync(
-        () -> HindrancesClient.ask(node.nodes(), serving), THREADS);
   }
 
   private ObjectNode report(
@@ -116,11 +90,8 @@ final class ClusterEndpoint {
         .put("partitions_without_leader", count(partitions, each -> !each.hasLeader()))
         .put("partitions_under_replicated", count(partitions, each -> !each.missing().isEmpty()));
     ArrayNode troubles = report.putArray("troubles");
-    Trouble.find(
-            partitions,
-            states(image),
-            minInSync(image, partitions, told.hindrances()),
-            told.hindrances())
+    new PartitionDiagnosis(image, node.identity().staticConfig(), told.hindrances())
+        .troubles(image.topicsByName().values())
         .forEach(trouble -> troubles.add(trouble(trouble)));
     report.put("long_transactions_count", told.transactions().size());
     ArrayNode transactions = report.putArray("long_transactions");
@@ -180,32 +151,6 @@ final class ClusterEndpoint {
         .sorted(
             Comparator.comparing(PartitionState::topic).thenComparingInt(PartitionState::partition))
         .toList();
-  }
-
-  private static Map<Integer, NodeState> states(MetadataImage image) {
-    return image.nodes().values().stream()
-        .collect(
-            Collectors.toMap(
-                NodeImage::id, each -> each.fenced() ? NodeState.FENCED : NodeState.LIVE));
-  }
-
-  /** Of the topics that have a partition which is kept back. */
-  private Map<String, Integer> minInSync(
-      MetadataImage image, List<PartitionState> partitions, List<Hindrance> hindrances) {
-    return Stream.concat(
-            partitions.stream()
-                .filter(each -> !each.missing().isEmpty())
-                .map(PartitionState::topic),
-            hindrances.stream().map(Hindrance::topic))
-        .distinct()
-        .collect(
-            Collectors.toMap(
-                topic -> topic,
-                topic ->
-                    Integer.parseInt(
-                        EffectiveConfigs.effectiveTopicConfig(
-                                image, node.identity().staticConfig(), topic)
-                            .getOrDefault(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG, "1"))));
   }
 
   private static ObjectNode trouble(Trouble trouble) {

@@ -1,19 +1,33 @@
 package io.milena.http;
 
+import io.milena.http.console.ConsoleEndpoints;
 import java.util.List;
 
 /**
  * The two questions of an orchestrator: {@code GET /health/live} (the process serves HTTP) and
  * {@code GET /health/ready} (the Kafka listeners serve; 503 until then, with how many partition
- * logs have been opened). {@code GET /} is the first of them as the REST Proxy has it.
+ * logs have been opened). {@code GET /} is the first of them as the REST Proxy has it; browsers are
+ * sent to the console.
  */
 final class HealthEndpoints {
 
   private HealthEndpoints() {}
 
+  /** Not by text/html, which Java's HttpURLConnection asks for, too. */
+  private static boolean isBrowser(Exchange exchange) {
+    return exchange.header("Accept").orElse("").contains("application/xhtml+xml");
+  }
+
   static List<Endpoint> of(HttpNode node) {
     return List.of(
-        new Endpoint("GET", "/", _ -> Answers.now(Answers.json(200, Answers.object()))),
+        new Endpoint(
+            "GET",
+            "/",
+            exchange ->
+                Answers.now(
+                    isBrowser(exchange)
+                        ? ConsoleEndpoints.redirect()
+                        : Answers.json(200, Answers.object()))),
         new Endpoint("GET", "/health/live", _ -> Answers.now(Answers.text(200, "live"))),
         new Endpoint(
             "GET",

@@ -10,6 +10,7 @@ import io.milena.wire.WireMetrics;
 import io.milena.wire.handler.ApiHandler;
 import io.milena.wire.handler.NodeIdentity;
 import io.milena.wire.login.RequestLogins;
+import io.milena.wire.report.NodeReporter;
 import io.milena.wire.schema.SchemaStore;
 import java.util.List;
 import java.util.Optional;
@@ -32,6 +33,7 @@ import org.jspecify.annotations.Nullable;
  * @param wire counters of the Kafka listeners
  * @param load how the load lies on the nodes
  * @param schemas the schema registry, which is read from the first call on
+ * @param reporter what this node and the others tell people who watch them
  * @param nodes asks the others
  */
 public record HttpNode(
@@ -49,6 +51,7 @@ public record HttpNode(
     Supplier<WireMetrics.Snapshot> wire,
     Supplier<LoadInfo> load,
     Supplier<SchemaStore> schemas,
+    NodeReporter reporter,
     PrivateClient nodes,
     Clock clock) {
 

@@ -15,8 +15,10 @@ import akka.stream.javadsl.BidiFlow;
 import akka.stream.javadsl.Flow;
 import akka.stream.javadsl.TLSPlacebo;
 import akka.util.ByteString;
+import io.milena.http.console.ConsoleEndpoints;
 import io.milena.http.group.GroupMembers;
 import io.milena.http.group.Groups;
+import io.milena.http.live.LiveEndpoints;
 import io.milena.http.login.HostNames;
 import io.milena.http.login.HttpLogins;
 import io.milena.http.login.UserEndpoints;
@@ -34,6 +36,7 @@ import io.milena.http.rest.ConfigsV3;
 import io.milena.http.rest.ConsumersV2;
 import io.milena.http.rest.GroupAdminV3;
 import io.milena.http.rest.GroupsV3;
+import io.milena.http.rest.LeadersV3;
 import io.milena.http.rest.PartitionsV3;
 import io.milena.http.rest.ReassignmentsV3;
 import io.milena.http.rest.RecordsV3;
@@ -124,6 +127,7 @@ public final class HttpPort {
     metrics.streams(streams::open, streams::records);
     List<Endpoint> endpoints = new ArrayList<>(HealthEndpoints.of(node));
     endpoints.addAll(OpenApi.endpoints());
+    endpoints.addAll(new ConsoleEndpoints(node).endpoints());
     endpoints.addAll(metrics.endpoints());
     List<Endpoint> whenReady =
         new ArrayList<>(new SegmentEndpoints(partitions, node.clock()).endpoints());
@@ -131,6 +135,7 @@ public final class HttpPort {
     RecordEndpoints records = new RecordEndpoints(node, feeds, bodies, producer, decoder);
     whenReady.addAll(records.endpoints());
     whenReady.addAll(new PipelineEndpoints(node, records.tails(), bodies, producer).endpoints());
+    whenReady.addAll(new LiveEndpoints(node).endpoints());
     whenReady.addAll(new ProduceSocket(topics, producer, materializer).endpoints());
     whenReady.addAll(new Transactions(node, apis, bodies, topics, producer).endpoints());
     whenReady.addAll(new AclEndpoint(node).endpoints());
@@ -142,6 +147,7 @@ public final class HttpPort {
     whenReady.addAll(new ClusterEndpoint(node).endpoints());
     whenReady.addAll(new ClusterV3(node, bodies).endpoints());
     whenReady.addAll(new PartitionsV3(node).endpoints());
+    whenReady.addAll(new LeadersV3(node).endpoints());
     whenReady.addAll(new ReassignmentsV3(node, bodies).endpoints());
     whenReady.addAll(new GroupAdminV3(node, bodies).endpoints());
     whenReady.addAll(new ConfigsV3(node, bodies).endpoints());

@@ -108,8 +108,10 @@ final class Router {
 
   /** Whether a request is served without regard to who sends it. */
   static boolean isOpen(HttpRequest request) {
+    List<String> path = segments(request);
     return request.method().value().equals("OPTIONS")
-        || OPEN.contains("/" + String.join("/", segments(request)));
+        || OPEN.contains("/" + String.join("/", path))
+        || path.getFirst().equals("console");
   }
 
   /**
@@ -278,7 +280,8 @@ final class Router {
         };
     HttpFailure answer = orLogin(why, principal);
     HttpResponse response = Answers.error(answer, errorType(request));
-    if (answer.status() == UNAUTHORIZED) {
+    // A page that has a form for logins says so: a challenge would have the browser ask, too.
+    if (answer.status() == UNAUTHORIZED && request.getHeader("X-Requested-With").isEmpty()) {
       for (String challenge : logins.challenges().reversed()) {
         response = response.addHeader(RawHeader.create("WWW-Authenticate", challenge));
       }

@@ -35,6 +35,7 @@ import io.milena.metadata.config.EffectiveConfigs;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage.ClusterAddress;
 import io.milena.metadata.placement.ReplicaRoom;
+import io.milena.monitor.Sample;
 import io.milena.node.caching.WarmUp;
 import io.milena.node.certificates.NodeCertificates;
 import io.milena.node.certificates.Securing;
@@ -85,6 +86,7 @@ import io.milena.wire.handler.nodes.QuotaUsesApi;
 import io.milena.wire.handler.security.TokenHandlers;
 import io.milena.wire.login.ClusterCredentials;
 import io.milena.wire.login.Credentials;
+import io.milena.wire.report.NodeReporter;
 import io.milena.wire.schema.SchemaRegistry;
 import java.time.Duration;
 import java.util.List;
@@ -349,6 +351,16 @@ final class NodeStarter {
             rollCall,
             new QuotaUsesApi(quotas, clock));
     apisOfNodes.addAll(schemas.apis());
+    NodeReporter reporter =
+        new NodeReporter(
+            nodeId,
+            metadata,
+            replicas,
+            new NodeLogDirectories(directories, replicas),
+            groups,
+            lookup,
+            clock);
+    apisOfNodes.add(reporter);
     if (config.isSecured()) {
       apisOfNodes.add(joinApi(metadata, tokens));
     }
@@ -403,7 +415,16 @@ final class NodeStarter {
         http.bind(
             system,
             httpNode(
-                metadata, replicas, apis, authorizer, credentials, schemas, nodes, server, ready),
+                metadata,
+                replicas,
+                apis,
+                authorizer,
+                credentials,
+                schemas,
+                nodes,
+                reporter,
+                server,
+                ready),
             kafka.settings().ofClients().reached().host());
       }
       LogRecovery.run(replicas, data, starting);
@@ -415,6 +436,14 @@ final class NodeStarter {
       server.start();
       replication.start(server, registration::nodeEpoch);
       ready.set(true);
+      var _ =
+          system
+              .scheduler()
+              .scheduleWithFixedDelay(
+                  Duration.ZERO,
+                  Duration.ofMillis(Sample.STEP_MS),
+                  () -> reporter.sample(server.metrics().connectionsOpen()),
+                  system.executionContext());
       CompletableFuture<String> givenUp = SelfWatch.start(system, self, metadata);
       LostContact.watch(
           system,
@@ -554,6 +583,7 @@ final class NodeStarter {
       Credentials credentials,
       SchemaRegistry schemas,
       PrivateClient nodes,
+      NodeReporter reporter,
       KafkaServer server,
       AtomicBoolean ready) {
     return new HttpNode(
@@ -574,6 +604,7 @@ final class NodeStarter {
         server::metrics,
         () -> LoadInfo.of(metadata.image(), clusterLoad.bySet()),
         schemas::store,
+        reporter,
         nodes,
         clock);
   }

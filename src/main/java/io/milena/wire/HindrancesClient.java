@@ -1,6 +1,8 @@
 package io.milena.wire;
 
 import io.milena.cluster.Hindrance;
+import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.NodeImage;
 import io.milena.quota.QuotaUse;
 import io.milena.transaction.LongTransaction;
 import io.milena.transaction.ProducerReport;
@@ -12,6 +14,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -65,6 +68,21 @@ public final class HindrancesClient {
         told.values().stream().flatMap(List::stream).toList(),
         LongTransaction.find(reports.join()),
         silent);
+  }
+
+  /** {@link #ask} for a node, which asks all that serve and does not wait. */
+  public static CompletableFuture<Told> askAll(PrivateClient client, MetadataImage image) {
+    Map<Integer, InetSocketAddress> serving = new HashMap<>();
+    for (NodeImage each : image.nodes().values()) {
+      if (!each.fenced()) {
+        NodeImage.Endpoint endpoint = each.endpointForNodes();
+        serving.put(
+            each.id(), InetSocketAddress.createUnresolved(endpoint.host(), endpoint.port()));
+      }
+    }
+    return CompletableFuture.supplyAsync(
+        () -> ask(client, serving),
+        task -> Thread.ofVirtual().name("milena-hindrances").start(task));
   }
 
   /** What nodes know of transactional producers; asked like {@link #ask}. */

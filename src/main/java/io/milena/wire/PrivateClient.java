@@ -151,6 +151,16 @@ public final class PrivateClient {
     }
   }
 
+  /**
+   * The same on a connection that {@link #connect} made, which is of no more use once this fails.
+   */
+  public static ByteBuffer ask(
+      Socket socket, short key, short version, ByteBuffer body, int timeoutMs) throws IOException {
+    socket.getOutputStream().write(frame(key, version, body));
+    return receive(
+        socket, System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs), key, version);
+  }
+
   private static byte[] frame(short key, short version, ByteBuffer body) {
     int sizeBytes = PrivateRequest.HEADER_BYTES + body.remaining();
     return ByteBuffer.allocate(Integer.BYTES + sizeBytes)

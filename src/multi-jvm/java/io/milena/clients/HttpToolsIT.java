@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.milena.NodeProcess;
+import io.milena.console.Chromium;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.net.InetAddress;
@@ -274,21 +275,7 @@ class HttpToolsIT {
       }
     }
     List<String> command =
-        new java.util.ArrayList<>(
-            List.of(
-                "chromium",
-                "--headless",
-                "--disable-gpu",
-                "--disable-quic",
-                "--no-first-run",
-                "--disable-background-networking",
-                "--disable-component-update",
-                "--disable-sync",
-                "--user-data-dir=" + profile));
-    if (ForeignClient.run("id", "-u").strip().equals("0")) {
-      command.add("--no-sandbox"); // Root cannot have one.
-    }
-    command.addAll(List.of("--dump-dom", origin() + "/browser.html?node=" + node.http()));
+        Chromium.command(profile, "--dump-dom", origin() + "/browser.html?node=" + node.http());
     assertThat(ForeignClient.run(command.toArray(String[]::new)))
         .contains("event 0 0\nevent 1 1\nevent 2 2\n")
         .contains("written 3")

@@ -82,7 +82,7 @@ class HttpLoginsTest {
   }
 
   @Test
-  void nothingButHealthIsServedWithoutALogin() throws Exception {
+  void nothingButHealthAndTheConsolesFilesIsServedWithoutALogin() throws Exception {
     List<String> open =
         List.of("GET /", "GET /health/live", "GET /health/ready", "GET /openapi.json");
     for (String each : node.node().httpEndpoints()) {
@@ -91,7 +91,11 @@ class HttpLoginsTest {
           send(
               http.request(parts[1].replaceAll("[{}]", ""))
                   .method(parts[0], HttpRequest.BodyPublishers.noBody()));
-      assertThat(answer.statusCode()).as(each).isEqualTo(open.contains(each) ? 200 : 401);
+      if (each.startsWith("GET /console")) {
+        assertThat(answer.statusCode()).as(each).isIn(302, 404);
+      } else {
+        assertThat(answer.statusCode()).as(each).isEqualTo(open.contains(each) ? 200 : 401);
+      }
     }
     HttpResponse<String> refused = send(http.request(BROKERS));
     assertThat(refused.headers().allValues("WWW-Authenticate"))

@@ -56,6 +56,19 @@ class HttpRightsTest {
       GET /health/live                                        | | | OPEN
       GET /health/ready                                       | | | OPEN
       GET /openapi.json                                       | | | OPEN
+      GET /console                                            | | | OPEN
+      GET /console/{file}                                     | | | OPEN
+      GET /console/{folder}/{file}                            | | | OPEN
+      GET /session                                            | | | LOGIN
+      GET /live/cluster                                       | follow=false | | DESCRIBE CLUSTER
+      GET /live/findings                                      | follow=false | | DESCRIBE CLUSTER
+      GET /live/topics                                        | follow=false | | DESCRIBE TOPIC -> NOTHING
+      GET /live/topics/{topic}                                | follow=false | | DESCRIBE TOPIC, DESCRIBE GROUP -> NOTHING
+      GET /live/groups                                        | follow=false | | DESCRIBE GROUP -> NOTHING, DESCRIBE TOPIC -> NOTHING
+      GET /live/groups/{group}                                | follow=false | | DESCRIBE GROUP, DESCRIBE TOPIC -> NOTHING
+      GET /live/changes                                       | follow=false | | LOGIN
+      POST /v3/clusters/{cluster_id}/leaders:elect            | | | ALTER CLUSTER
+      POST /v3/clusters/{cluster_id}/topics/{topic_name}/partitions/{partition_id}/leader:elect | | | ALTER CLUSTER
       GET /metrics                                            | | | DESCRIBE CLUSTER
       GET /cluster                                            | | | DESCRIBE CLUSTER
       GET /acls/explain                                       | user=ana&operation=Read&resource=topic&name=x | | DESCRIBE CLUSTER

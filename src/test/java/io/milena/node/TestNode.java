@@ -92,6 +92,11 @@ public final class TestNode implements AutoCloseable {
         .get(30, TimeUnit.SECONDS);
   }
 
+  /** Whether word of a topic has come to this node. */
+  public boolean knows(String topic) {
+    return node.metadata().service().image().topic(topic) != null;
+  }
+
   public Admin admin() {
     return Admin.create(Map.<String, Object>of("bootstrap.servers", bootstrap()));
   }

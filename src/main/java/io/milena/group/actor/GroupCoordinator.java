@@ -8,6 +8,7 @@ import io.milena.coordinator.actor.TransactionMarker;
 import io.milena.group.GroupConfig;
 import io.milena.group.GroupKind;
 import io.milena.group.GroupRequest;
+import io.milena.group.GroupStatus;
 import io.milena.metadata.command.MetadataService;
 import io.milena.replication.ReplicaDirectory;
 import java.util.List;
@@ -71,7 +72,12 @@ public final class GroupCoordinator {
 
   /** Every group this node coordinates, as copies. */
   public List<ListedGroup> list() {
-    return coordinator.list(ListedGroup.class).stream().map(ListedGroup::duplicate).toList();
+    return statuses().stream().map(GroupStatus::listed).toList();
+  }
+
+  /** Every group this node coordinates, with its members and offsets. */
+  public List<GroupStatus> statuses() {
+    return coordinator.list(GroupStatus.class);
   }
 
   /** Name of the topic. */

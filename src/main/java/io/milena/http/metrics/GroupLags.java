@@ -1,9 +1,10 @@
 package io.milena.http.metrics;
 
 import io.milena.http.HttpNode;
-import io.milena.http.KafkaApis;
 import io.milena.http.group.Groups;
-import io.milena.http.metrics.Backlog.Place;
+import io.milena.monitor.Backlog;
+import io.milena.monitor.Backlog.Place;
+import io.milena.wire.report.ReportClient;
 import io.prometheus.metrics.model.registry.MultiCollector;
 import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
@@ -40,7 +41,7 @@ final class GroupLags implements MultiCollector {
 
   private final HttpNode node;
   private final Groups groups;
-  private final LeaderBacklogs leaders;
+
   private final AtomicBoolean refreshing = new AtomicBoolean();
   private volatile Map<String, Integer> groupsByState = Map.of();
   private volatile Map<Reading, Lag> lags = Map.of();
@@ -58,10 +59,10 @@ final class GroupLags implements MultiCollector {
     }
   }
 
-  GroupLags(HttpNode node, KafkaApis apis, Groups groups) {
+  GroupLags(HttpNode node, Groups groups) {
     this.node = node;
     this.groups = groups;
-    this.leaders = new LeaderBacklogs(node, apis);
+
     this.refreshedNanos = node.clock().monotonicNanos() - FRESH.toNanos();
   }
 
@@ -102,10 +103,13 @@ final class GroupLags implements MultiCollector {
     List<String> measured =
         listed.stream().map(ListedGroup::groupId).sorted().limit(GROUPS_MAX).toList();
     return committed(measured)
-        .thenCompose(places ->
-            leaders
-                .of(new HashSet<>(places.values()))
-                .thenAccept(backlogs -> learn(measured, places, backlogs)));
+        .thenAcceptAsync(
+            places -> {
+              try (ReportClient leaders = node.reporter().client(node.nodes())) {
+                learn(measured, places, leaders.backlogs(new HashSet<>(places.values())));
+              }
+            },
+            task -> Thread.ofVirtual().name("milena-http-lags").start(task));
   }
 
   private CompletionStage<Map<Reading, Place>> committed(List<String> measured) {

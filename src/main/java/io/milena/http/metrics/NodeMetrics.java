@@ -58,7 +58,7 @@ public final class NodeMetrics implements RequestMeter {
   // Closed with the process: it listens to the garbage collector for as long as the node lives.
   @SuppressWarnings("resource")
   public NodeMetrics(HttpNode node, KafkaApis apis, Groups groups) {
-    lags = new GroupLags(node, apis, groups);
+    lags = new GroupLags(node, groups);
     quorum = new QuorumCollector(node, apis);
     new JvmMemoryMetrics().bindTo(registry);
     new JvmGcMetrics().bindTo(registry);

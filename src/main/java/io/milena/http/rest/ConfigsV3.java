@@ -188,10 +188,12 @@ public final class ConfigsV3 {
     return apis.nodeId();
   }
 
-  private CompletionStage<DescribeConfigsResult> describe(KafkaApis apis, Owner owner) {
+  private CompletionStage<DescribeConfigsResult> describe(Exchange exchange, Owner owner) {
+    KafkaApis apis = exchange.apis();
     DescribeConfigsRequestData request =
         new DescribeConfigsRequestData()
             .setIncludeSynonyms(true)
+            .setIncludeDocumentation(exchange.queryFlag("include_documentation", false))
             .setResources(
                 List.of(
                     new DescribeConfigsRequestData.DescribeConfigsResource()
@@ -209,7 +211,7 @@ public final class ConfigsV3 {
 
   private CompletionStage<HttpResponse> list(Exchange exchange, Owner owner) {
     ResourcesV3 resources = ResourcesV3.inCluster(exchange, node.clusterId());
-    return describe(exchange.apis(), owner)
+    return describe(exchange, owner)
         .thenApply(result ->
             resources.list(
                 owner.kind() + "List",
@@ -224,7 +226,7 @@ public final class ConfigsV3 {
     for (Owner owner : owners) {
       all =
           all.thenCombine(
-              describe(exchange.apis(), owner),
+              describe(exchange, owner),
               (some, described) -> {
                 described.configs().forEach(each -> some.add(config(resources, owner, each)));
                 return some;
@@ -237,7 +239,7 @@ public final class ConfigsV3 {
   private CompletionStage<HttpResponse> one(Exchange exchange, Owner owner) {
     ResourcesV3 resources = ResourcesV3.inCluster(exchange, node.clusterId());
     String name = exchange.path("name");
-    return describe(exchange.apis(), owner)
+    return describe(exchange, owner)
         .thenApply(result ->
             result.configs().stream()
                 .filter(each -> each.name().equals(name))
@@ -258,6 +260,9 @@ public final class ConfigsV3 {
             .put("is_sensitive", config.isSensitive())
             .put("source", source(config.configSource()));
     owner.identity().accept(answer);
+    if (config.documentation() != null) {
+      answer.put("documentation", config.documentation());
+    }
     ArrayNode synonyms = answer.putArray("synonyms");
     for (var synonym : config.synonyms()) {
       synonyms

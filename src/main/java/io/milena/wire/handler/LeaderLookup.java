@@ -1,10 +1,12 @@
 package io.milena.wire.handler;
 
+import io.milena.common.Clock;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
+import io.milena.monitor.Traffic;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaDirectory;
 import io.milena.replication.ReplicaRole;
@@ -35,6 +37,7 @@ public final class LeaderLookup {
   private final MetadataService metadata;
   private final ReplicaDirectory replicas;
   private final BooleanSupplier isCutOff;
+  private final Traffic traffic = new Traffic(Clock.system());
 
   /** Of a node that is never cut off. */
   public LeaderLookup(int nodeId, MetadataService metadata, ReplicaDirectory replicas) {
@@ -52,6 +55,16 @@ public final class LeaderLookup {
     this.metadata = metadata;
     this.replicas = replicas;
     this.isCutOff = isCutOff;
+  }
+
+  /** What clients write to and read from the replicas that are found here. */
+  public Traffic traffic() {
+    return traffic;
+  }
+
+  /** Whether the node has had no contact with the metadata leader for long. */
+  public boolean isCutOff() {
+    return isCutOff.getAsBoolean();
   }
 
   /** The newest image. */

@@ -73,6 +73,9 @@ public interface PrivateApi {
   /** A schema, for commands that write or read records by it. */
   short SCHEMA = 0x4D0E;
 
+  /** What only the node knows of itself, its partitions and groups, for the console. */
+  short NODE_REPORT = 0x4D0F;
+
   /** Whether a frame of this API key is Milena's own. */
   static boolean isPrivate(short key) {
     return key >= KEY_MIN && key <= KEY_MAX;

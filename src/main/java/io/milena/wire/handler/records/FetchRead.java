@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.SequencedMap;
 import java.util.concurrent.CompletableFuture;
@@ -302,6 +303,20 @@ final class FetchRead implements Runnable {
     }
   }
 
+  private void count(Replica replica, ReplicaView view, int bytes) {
+    if (view.role() == ReplicaRole.LEADER) {
+      replica.served().read(bytes);
+    }
+    lookup
+        .traffic()
+        .read(
+            replica.partition().topic(),
+            Objects.toString(context.header().clientId(), ""),
+            context.principal().getName(),
+            context.clientAddress().getAddress(),
+            bytes);
+  }
+
   private static boolean tellsNews(FetchPartitionState state, PartitionData data) {
     boolean failed = data.errorCode() != Errors.NONE.code();
     boolean news =
@@ -368,8 +383,8 @@ final class FetchRead implements Runnable {
               first,
               budget);
       data.setRecords(region);
-      if (!region.isEmpty() && replica != null && view.role() == ReplicaRole.LEADER) {
-        replica.served().read(region.sizeInBytes());
+      if (!region.isEmpty() && replica != null) {
+        count(replica, view, region.sizeInBytes());
       }
       if (request.isolationLevel() == READ_COMMITTED) {
         data.setAbortedTransactions(aborted(log, region, state.fetchOffset, upperBound(view)));

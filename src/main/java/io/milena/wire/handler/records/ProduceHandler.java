@@ -15,6 +15,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -338,6 +339,17 @@ public final class ProduceHandler implements ApiHandler {
           response.setErrorCode(Errors.forException(failure).code());
         } else {
           fill(context, topic, replica, response, outcome, answer);
+          if (outcome instanceof AppendOutcome.Appended(long first, long last, long _)) {
+            lookup
+                .traffic()
+                .written(
+                    topic,
+                    Objects.toString(context.header().clientId(), ""),
+                    context.principal().getName(),
+                    context.clientAddress().getAddress(),
+                    last - first + 1,
+                    records.sizeInBytes());
+          }
         }
       } catch (RuntimeException broken) {
         LOG.error("answering Produce to {}-{} failed", topic, response.index(), broken);

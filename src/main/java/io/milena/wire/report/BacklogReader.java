@@ -1,13 +1,15 @@
-package io.milena.http.metrics;
+package io.milena.wire.report;
 
-import io.milena.http.metrics.Backlog.Place;
 import io.milena.log.segment.FileRegion;
 import io.milena.log.segment.RegionReader;
+import io.milena.monitor.Backlog;
+import io.milena.monitor.Backlog.Place;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaDirectory;
 import io.milena.replication.ReplicaRole;
 import io.milena.replication.ReplicaView;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,8 +21,7 @@ import org.slf4j.LoggerFactory;
 final class BacklogReader {
 
   /** For reading: it may wait for a disk or for another node. */
-  static final Executor THREADS =
-      task -> Thread.ofVirtual().name("milena-http-backlogs").start(task);
+  static final Executor THREADS = task -> Thread.ofVirtual().name("milena-backlogs").start(task);
 
   private static final Logger LOG = LoggerFactory.getLogger(BacklogReader.class);
 
@@ -28,6 +29,8 @@ final class BacklogReader {
   private static final int BATCH_HEADER_BYTES = 61;
 
   private static final int MAX_TIMESTAMP_POSITION = 35;
+  private static final int ATTRIBUTES_POSITION = 21;
+  private static final int CONTROL_FLAG = 0x20;
 
   private final ReplicaDirectory replicas;
 
@@ -56,9 +59,16 @@ final class BacklogReader {
   private static long timestamp(ReplicaView view, long next, Place place) {
     try {
       FileRegion batch = view.log().read(next, BATCH_HEADER_BYTES, view.highWatermark(), false);
-      return batch.sizeInBytes() < BATCH_HEADER_BYTES
-          ? Backlog.NONE
-          : RegionReader.read(batch).buffer().getLong(MAX_TIMESTAMP_POSITION);
+      if (batch.sizeInBytes() < BATCH_HEADER_BYTES) {
+        return Backlog.NONE;
+      }
+      ByteBuffer header = RegionReader.read(batch).buffer();
+      // Many clients commit the offset behind their last record, and stay before its marker for
+      // good.
+      boolean isLastMarker =
+          next + 1 == view.highWatermark()
+              && (header.getShort(ATTRIBUTES_POSITION) & CONTROL_FLAG) != 0;
+      return isLastMarker ? Backlog.NONE : header.getLong(MAX_TIMESTAMP_POSITION);
     } catch (IOException gone) {
       LOG.debug("the age of {} at {} cannot be read: {}", place.partition(), next, gone.toString());
       return Backlog.NONE;

@@ -1,6 +1,7 @@
-package io.milena.http.metrics;
+package io.milena.wire.report;
 
-import io.milena.http.metrics.Backlog.Place;
+import io.milena.monitor.Backlog;
+import io.milena.monitor.Backlog.Place;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;

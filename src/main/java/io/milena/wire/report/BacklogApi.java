@@ -1,6 +1,6 @@
-package io.milena.http.metrics;
+package io.milena.wire.report;
 
-import io.milena.http.metrics.Backlog.Place;
+import io.milena.monitor.Backlog.Place;
 import io.milena.replication.ReplicaDirectory;
 import io.milena.wire.handler.ConnectionContext;
 import io.milena.wire.handler.MalformedFrameException;

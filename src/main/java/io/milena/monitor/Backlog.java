@@ -1,4 +1,4 @@
-package io.milena.http.metrics;
+package io.milena.monitor;
 
 import org.apache.kafka.common.TopicPartition;
 
@@ -9,20 +9,20 @@ import org.apache.kafka.common.TopicPartition;
  * @param oldestMs when the oldest batch of these was written, in milliseconds since 1970, or {@link
  *     #NONE}
  */
-record Backlog(long records, long oldestMs) {
+public record Backlog(long records, long oldestMs) {
 
   /** In place of a time: there is no such batch. */
-  static final long NONE = -1;
+  public static final long NONE = -1;
 
   /**
    * Whose backlog is asked for.
    *
    * @param committed offset that a group reads next
    */
-  record Place(TopicPartition partition, long committed) {}
+  public record Place(TopicPartition partition, long committed) {}
 
   /** Seconds since the oldest batch was written; 0 where there is none. */
-  double ageSeconds(long nowMs) {
+  public double ageSeconds(long nowMs) {
     return oldestMs == NONE ? 0 : Math.max(0, nowMs - oldestMs) / 1000.0;
   }
 }

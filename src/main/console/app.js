@@ -1,0 +1,103 @@
+// The frame around all pages: who is logged in, the menu, and which page an address means.
+import { html, render, useEffect, useErrorBoundary, useRef, useState } from './lib/html.js';
+import { isLoggedIn, logOut, openSession, session } from './lib/api.js';
+import { useAddress } from './lib/address.js';
+import { Failure, Header } from './parts/layout.js';
+
+/** By the parts of the address, of which the second is a name: the file in pages/, loaded when it is first shown. */
+const PAGES = new Map([
+  ['', 'overview'],
+  ['topics', 'topics'],
+  ['topics/*', 'topic'],
+  ['topics/*/records', 'records'],
+  ['topics/*/settings', 'topic-settings'],
+  ['groups', 'groups'],
+  ['groups/*', 'group'],
+  ['schemas', 'schemas'],
+  ['schemas/*', 'schema'],
+  ['cluster', 'cluster'],
+  ['cluster/*', 'node'],
+  ['access', 'access'],
+  ['why', 'why'],
+]);
+
+/** Address, label, icon as an SVG path of 20 by 20, and whether the user has a use for it. */
+const menu = () => [
+  ['', 'Overview', 'M2 11h3l3-7 4 12 3-5h3', session.may_describe_cluster],
+  ['topics', 'Topics', 'M3 5h14M3 10h10M3 15h12', true],
+  ['groups', 'Groups', 'M3 10h5m0 0 4-6h5m-9 6h9m-9 0 4 6h5', true],
+  ['schemas', 'Schemas', 'M7 3C3 3 7 10 3 10c4 0 0 7 4 7m6-14c4 0 0 7 4 7-4 0 0 7-4 7', true],
+  ['cluster', 'Cluster', 'M3 3h14v6H3zm0 8h14v6H3zm3-5h1m-1 8h1', session.may_describe_cluster],
+  ['access', 'Users and ACLs', 'M4 9h12v8H4zm3 0V6a3 3 0 0 1 6 0v3', session.may_describe_cluster && session.has_logins],
+  ['why', 'Why', 'M6.5 7a3.5 3.5 0 1 1 5 3.2c-1 .5-1.5 1-1.5 2.3m0 4v.1', session.may_describe_cluster],
+].filter(([, , , isUseful]) => isUseful);
+
+function Page({ file, ...properties }) {
+  const [{ module, failure }, setLoaded] = useState({});
+  const [broken] = useErrorBoundary(console.error);
+  useEffect(() => {
+    import(`./pages/${file}.js`).then(
+      module => setLoaded({ module }),
+      () => setLoaded({ failure: new Error('The node does not answer. Reload this page once it is back.') }));
+  }, []);
+  if (failure || broken) return html`<${Header} title="This page cannot be shown" /><${Failure} of=${failure ?? broken} />`;
+  return module && html`<${module.default} ...${properties} />`;
+}
+
+function Frame() {
+  const { parts: asked, query } = useAddress();
+  const parts = asked.length || session.may_describe_cluster ? asked : ['topics'];
+  const place = JSON.stringify(parts);
+  const file = PAGES.get(parts.map((part, i) => (i === 1 ? '*' : part)).join('/'));
+  const main = useRef();
+  const shown = useRef(place);
+  useEffect(() => {
+    // As after a link to another document: the keyboard and screen readers begin at the new content.
+    if (shown.current !== place) main.current.focus({ preventScroll: true });
+    shown.current = place;
+    scrollTo(0, 0);
+  }, [place]);
+  return html`
+    <header class="side">
+      <button class="skip" onClick=${() => main.current.focus()}>Skip to content</button>
+      <a class="brand" href="#/"><img src="icon.svg" alt="" />Milena</a>
+      <nav aria-label="Pages">
+        ${menu().map(([address, label, icon]) => html`
+          <a href="#/${address}" aria-current=${address === (parts[0] ?? '') && 'page'}>
+            <svg viewBox="0 0 20 20" aria-hidden="true"><path d=${icon} /></svg>${label}
+          </a>`)}
+      </nav>
+      <p class="who">
+        <span>${session.user ? `${session.user} at node` : 'Node'} ${session.node}</span>
+        ${isLoggedIn() && html`<button class="plain" onClick=${logOut}>Log out</button>`}
+        ${session.has_logins && !session.user && html`<button class="plain" onClick=${askForLogin}>Log in</button>`}
+      </p>
+    </header>
+    <main ref=${main} tabindex="-1">
+      ${file
+        ? html`<${Page} key=${place} file=${file} name=${parts[1]} query=${query} />`
+        : html`<${Header} title="There is no such page" /><p>Choose one from the menu.</p>`}
+    </main>`;
+}
+
+const show = content => render(content, document.getElementById('app'));
+
+function askForLogin() {
+  show(html`<main class="alone"><${Page} file="login" onDone=${() => show(html`<${Frame} />`)} /></main>`);
+}
+
+addEventListener('keydown', event => {
+  const filter = document.querySelector('input[type=search]');
+  if (event.key === '/' && filter && !event.target.closest('input, textarea, select, dialog')) {
+    event.preventDefault();
+    filter.focus();
+  }
+});
+
+try {
+  await openSession();
+  show(html`<${Frame} />`);
+} catch (failure) {
+  if (failure.status === 401) askForLogin();
+  else show(html`<main class="alone"><${Header} title="Milena" /><${Failure} of=${failure} /></main>`);
+}

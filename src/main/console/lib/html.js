@@ -1,0 +1,9 @@
+// The only import of Preact and htm.
+import { h } from 'preact';
+import htm from '../vendor/htm.module.js';
+
+export { render } from 'preact';
+export { useEffect, useErrorBoundary, useId, useLayoutEffect, useMemo, useRef, useState } from '../vendor/hooks.module.js';
+
+/** A tag for templates of HTML. What is put into them is text, never markup. */
+export const html = htm.bind(h);

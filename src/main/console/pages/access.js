@@ -1,0 +1,120 @@
+// Who can log in, what each may do, and why not.
+import { html } from '../lib/html.js';
+import { path, setQuery } from '../lib/address.js';
+import { ask, get, session, v3 } from '../lib/api.js';
+import { words } from '../lib/format.js';
+import { useAnswer, useLive } from '../lib/live.js';
+import { Action, Delete, Field } from '../parts/form.js';
+import { Badge, Failure, Header, Section, Status } from '../parts/layout.js';
+import { Filter, Table, actions, matches, pageOf } from '../parts/table.js';
+
+const choices = names => names.split(' ').map(name => [name, words(name)]);
+const OPERATIONS = choices('READ WRITE DESCRIBE CREATE DELETE ALTER DESCRIBE_CONFIGS ALTER_CONFIGS IDEMPOTENT_WRITE CLUSTER_ACTION');
+const RESOURCES = choices('TOPIC GROUP TRANSACTIONAL_ID CLUSTER');
+
+function Password({ name, ...action }) {
+  const submit = async ({ user = name, password }) => {
+    await ask('PUT', path`/users/${user}`, { body: { password } });
+    return `${user} can log in with this password`;
+  };
+  return html`
+    <${Action} ...${action} submit="Save" onSubmit=${submit}>
+      ${!name && html`<${Field} label="Name" name="user" required />`}
+      <${Field} label="Password" name="password" type="password" autocomplete="new-password" required />
+    <//>`;
+}
+
+const USERS = [
+  { label: 'User', cell: row => row.name },
+  { label: 'Logs in by', cell: row => row.mechanisms.join(', ') },
+  actions(({ name }) => html`
+    <${Password} label="Set password" look="plain" title="New password of ${name}" name=${name} />
+    <${Delete} kind="user" look="plain" name=${name} onDelete=${() => ask('DELETE', path`/users/${name}`)}>Nobody can log in as this user any more. Its ACLs stay.<//>`),
+];
+
+/** The fields that make a rule what it is. */
+const rule = ({ resource_type, resource_name, pattern_type, principal, host, operation, permission }) =>
+  ({ resource_type, resource_name, pattern_type, principal, host, operation, permission });
+const resource = row => `${words(row.resource_type)} ${row.pattern_type === 'PREFIXED' ? 'beginning with ' : ''}${row.resource_name}`;
+
+const RULES = [
+  { label: 'Who', cell: row => row.principal },
+  { label: 'Rule', cell: ({ permission }) => html`<${Badge} tone=${permission === 'ALLOW' ? 'good' : 'critical'}>${words(permission)}<//>` },
+  { label: 'Operation', cell: row => words(row.operation) },
+  { label: 'Resource', cell: resource },
+  { label: 'From', cell: ({ host }) => (host === '*' ? 'anywhere' : host) },
+  actions(row => html`
+    <${Action} label="Remove" look="plain" title="Remove this ACL" isDangerous onSubmit=${() => ask('DELETE', v3('/acls'), { query: rule(row) })}>
+      <p>${words(row.permission)} ${row.principal}: ${words(row.operation)}, ${resource(row)}</p>
+    <//>`),
+];
+
+function NewRule() {
+  const submit = ({ user, name, ...fields }) => ask('POST', v3('/acls'), {
+    body: { ...fields, principal: user.startsWith('User:') ? user : `User:${user}`, resource_name: fields.resource_type === 'CLUSTER' ? 'kafka-cluster' : name },
+  });
+  return html`
+    <${Action} label="New ACL" submit="Add" onSubmit=${submit}>
+      <div class="fields">
+        <${Field} label="User" name="user" required placeholder="* for all" />
+        <${Field} label="Rule" name="permission" options=${choices('ALLOW DENY')} />
+        <${Field} label="Operation" name="operation" options=${[...OPERATIONS, ['ALL', 'All']]} />
+      </div>
+      <div class="fields">
+        <${Field} label="Resource" name="resource_type" options=${RESOURCES} />
+        <${Field} label="Whose name" name="pattern_type" options=${[['LITERAL', 'is'], ['PREFIXED', 'begins with']]} />
+        <${Field} label="Name" name="name" placeholder="* for all" />
+      </div>
+      <${Field} label="From the address" name="host" value="*" required />
+    <//>`;
+}
+
+function Explain({ query: { user, operation, resource, name }, version }) {
+  const { answer, failure } = useAnswer(async () => user && get('/acls/explain', { user, operation, resource, name }), [user, operation, resource, name, version]);
+  const submit = event => {
+    event.preventDefault();
+    setQuery(Object.fromEntries(new FormData(event.target)));
+  };
+  return html`
+    <form class="fields" onSubmit=${submit}>
+      <${Field} label="May the user" name="user" value=${user} required />
+      <${Field} label="do" name="operation" value=${operation} options=${OPERATIONS} />
+      <${Field} label="to the" name="resource" value=${resource} options=${RESOURCES} />
+      <${Field} label="named" name="name" value=${name} />
+      <button>Explain</button>
+    </form>
+    <${Failure} of=${failure} />
+    ${answer && html`
+      <p class="notice ${answer.allowed ? 'good' : 'warning'}" role="status">
+        <b>${answer.allowed ? 'Yes' : 'No'}:</b> ${answer.reason}${answer.remedy && html`<br /><code>${answer.remedy}</code>`}
+      </p>`}`;
+}
+
+function Rules({ query, version }) {
+  const { answer, failure } = useAnswer(() => get(v3('/acls')), [version]);
+  const text = row => `${row.principal} ${resource(row)} ${row.operation}`;
+  const rows = answer?.data.filter(row => matches(text(row), query)).sort((one, other) => text(one).localeCompare(text(other)));
+  return html`
+    <${Section} title="ACLs" actions=${html`<${NewRule} />`}>
+      <${Failure} of=${failure} />
+      ${rows && html`<${Table} label="ACLs" columns=${RULES} page=${pageOf(rows, query)} id=${row => JSON.stringify(rule(row))}>No ACLs. Super users need none.<//>`}
+    <//>
+    <${Section} title="Why not?"><${Explain} query=${query} version=${version} /><//>`;
+}
+
+export default function Access({ query }) {
+  const live = useLive('/live/changes');
+  const version = live.view?.metadata_index;
+  const { answer, failure } = useAnswer(() => get('/users'), [version]);
+  return html`
+    <${Header} title="Users and ACLs" note="The same for Kafka clients, HTTP and this console." />
+    <div class="toolbar"><${Filter} label="Filter by user or resource" query=${query} /></div>
+    <${Status} of=${live} />
+    <${Section} title="Users" actions=${html`<${Password} label="New user" />`}>
+      <${Failure} of=${failure} />
+      ${answer && html`<${Table} label="Users" columns=${USERS} rows=${answer.users.filter(row => matches(row.name, query))} id=${row => row.name}>No users with a password.<//>`}
+    <//>
+    ${session.has_acls
+      ? html`<${Rules} query=${query} version=${version} />`
+      : html`<p class="notice warning">No ACLs decide here: whoever gets in may do everything. <code>bin/milena start --secure</code> turns them on.</p>`}`;
+}

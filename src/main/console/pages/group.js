@@ -1,0 +1,98 @@
+// One group: how far it is behind, who reads what, and why it rebalances or stands still.
+import { html } from '../lib/html.js';
+import { go, path } from '../lib/address.js';
+import { ask, v3 } from '../lib/api.js';
+import { ago, count, duration, number, short, time, words } from '../lib/format.js';
+import { useLive, useSamples } from '../lib/live.js';
+import { lagColumns, lagMs, topicLink } from '../parts/columns.js';
+import { Findings } from '../parts/findings.js';
+import { Action, Delete, Field } from '../parts/form.js';
+import { Badge, Figures, Header, Section, Status } from '../parts/layout.js';
+import { Plot } from '../parts/plot.js';
+import { Table, figure, paging } from '../parts/table.js';
+
+function effect({ offset_before: before, offset }) {
+  if (before === null) return 'begins here';
+  return offset === before ? 'stays' : offset < before ? `reads ${number(before - offset)} again` : `skips ${number(offset - before)}`;
+}
+
+const partitionName = row => `${row.topic_name}-${row.partition_id}`;
+const RESET = [{ label: 'Partition', cell: partitionName }, figure('Now', 'offset_before'), figure('Then', 'offset'), { label: 'The group', cell: effect }];
+
+function Reset({ resource }) {
+  const reset = async ({ to, topic, partition }, dry_run) => {
+    if (partition && !topic) throw new Error('Name the topic of this partition');
+    const which = partition ? { partitions: [{ topic_name: topic, partition_id: Number(partition) }] } : topic && { topics: [topic] };
+    return (await ask('POST', `${resource}/offsets:reset`, { body: { to, dry_run, ...which } })).offsets;
+  };
+  const preview = { ask: fields => reset(fields, true), show: rows => html`<${Table} label="New offsets" columns=${RESET} rows=${rows} id=${partitionName} />` };
+  return html`
+    <${Action} label="Reset offsets" isDangerous preview=${preview} onSubmit=${async fields => `Reset ${count((await reset(fields, false)).length, 'offset')}`}>
+      <${Field} label="To" name="to" value="earliest" required hint="earliest, latest, an offset, or a time: -15m, 2026-01-31T12:00:00Z" />
+      <div class="fields">
+        <${Field} label="Topic" name="topic" placeholder="all" />
+        <${Field} label="Partition" name="partition" type="number" min="0" placeholder="all" />
+      </div>
+    <//>`;
+}
+
+const nextRecord = ({ topic, partition, offset }) =>
+  offset === null ? '–' : html`<a href=${path`#/topics/${topic}/records?partition=${partition}&from=${offset}`}>${number(offset)}</a>`;
+
+const partitionColumns = nowMs => [
+  { label: 'Topic', sort: 'topic', cell: row => topicLink(row.topic) },
+  { label: 'Partition', cell: row => row.partition },
+  { label: 'Read by', cell: row => row.client_id ?? html`<span class="muted">nobody</span>` },
+  { label: 'Committed', cell: row => ago(row.committed_ms, nowMs) },
+  { label: 'Offset', isNumber: true, cell: nextRecord },
+  figure('End', 'end_offset'),
+  ...lagColumns(nowMs),
+];
+
+const MEMBERS = [
+  { label: 'Client', cell: row => html`<span title=${row.member_id}>${row.client_id}</span> ${row.awaited && html`<${Badge} tone="warning">awaited<//>`}` },
+  { label: 'Host', cell: row => row.host },
+  { label: 'Reads', cell: ({ reads }) => html`<span class="wraps">${reads.map(each => `${each.topic} ${each.partitions}`).join('; ') || 'nothing'}</span>` },
+];
+
+const REBALANCES = [{ label: 'When', cell: row => time(row.at_ms) }, { label: 'Because', cell: row => html`<span class="wraps">${row.cause}</span>` }];
+
+function Details({ view, query }) {
+  const { group, partitions, members, rebalances, at_ms } = view;
+  const [times, records, ms] = useSamples(view, () => [group.lag, lagMs(group, at_ms)]);
+  return html`
+    <${Findings} of=${group.finding ? [group.finding] : []} nowMs=${at_ms} />
+    <${Figures} of=${[
+      ['State', words(group.state), group.protocol_type],
+      ['Members', number(group.members)],
+      ['Lag', number(group.lag), 'records'],
+      ['Behind by', duration(ms.at(-1))],
+    ]} />
+    <div class="plots">
+      <${Plot} title="Lag in records" times=${times} lines=${[['', records]]} format=${short} />
+      <${Plot} title="Age of the oldest unread record" times=${times} lines=${[['', ms]]} format=${duration} />
+    </div>
+    <${Section} title="Partitions">
+      <${Table} label="Partitions" columns=${partitionColumns(at_ms)} page=${partitions} id=${row => `${row.topic} ${row.partition}`} order=${query.sort ?? 'topic'}>
+        It reads no partition, and has committed no offset.
+      <//>
+    <//>
+    <${Section} title=${members.length < group.members ? `The first ${members.length} members` : 'Members'}>
+      <${Table} label="Members" columns=${MEMBERS} rows=${members} id=${row => row.member_id}>No members now.<//>
+    <//>
+    ${rebalances.length > 0 && html`
+      <${Section} title="Last rebalances"><${Table} label="Rebalances" columns=${REBALANCES} rows=${rebalances} id=${row => row.at_ms + row.cause} /><//>`}`;
+}
+
+export default function Group({ name, query }) {
+  const live = useLive(path`/live/groups/${name}`, paging(query));
+  const resource = v3(path`/consumer-groups/${name}`);
+  return html`
+    <${Header} title=${name} within=${['#/groups', 'Groups']}>
+      ${live.view && html`
+        <${Reset} resource=${resource} />
+        <${Delete} kind="group" name=${name} onDelete=${() => ask('DELETE', resource).then(() => go('#/groups'))}>Its committed offsets are forgotten.<//>`}
+    <//>
+    <${Status} of=${live} />
+    ${live.view && html`<${Details} view=${live.view} query=${query} />`}`;
+}

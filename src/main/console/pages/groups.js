@@ -1,0 +1,27 @@
+// All groups, however many, and how far each is behind.
+import { html } from '../lib/html.js';
+import { count } from '../lib/format.js';
+import { useLive } from '../lib/live.js';
+import { GROUP, lagColumns } from '../parts/columns.js';
+import { Header, Status } from '../parts/layout.js';
+import { Filter, Table, figure, paging, sorted } from '../parts/table.js';
+
+const columns = nowMs => [
+  ...GROUP,
+  { label: 'Topics', cell: ({ topics, topics_count: all }) => topics.join(', ') + (all > topics.length ? ` and ${all - topics.length} more` : '') },
+  sorted(figure('Members', 'members')),
+  ...lagColumns(nowMs),
+];
+
+export default function Groups({ query }) {
+  const live = useLive('/live/groups', paging(query));
+  const page = live.view?.groups;
+  return html`
+    <${Header} title="Groups" note=${page && count(page.total, 'group')} />
+    <div class="toolbar"><${Filter} label="Filter groups" query=${query} /></div>
+    <${Status} of=${live} />
+    ${page && html`
+      <${Table} label="Groups" columns=${columns(live.view.at_ms)} page=${page} id=${row => row.name} order=${query.sort ?? 'name'}>
+        ${query.filter ? 'No group has that in its name.' : html`No groups yet. One appears with <code>bin/milena consume TOPIC --group NAME</code>`}
+      <//>`}`;
+}

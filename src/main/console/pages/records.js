@@ -1,0 +1,103 @@
+// The records of one topic: the newest as they come, or from any place, filtered by the node.
+import { html, useEffect, useMemo, useRef, useState } from '../lib/html.js';
+import { path, search as asText, setQuery } from '../lib/address.js';
+import { download } from '../lib/api.js';
+import { count, number } from '../lib/format.js';
+import { useLive } from '../lib/live.js';
+import { Search } from '../lib/search.js';
+import { Field, announce } from '../parts/form.js';
+import { Badge, Failure } from '../parts/layout.js';
+import { Produce, SendBack, isDeadLetter } from '../parts/produce.js';
+import { Record } from '../parts/record.js';
+import { Switch } from '../parts/table.js';
+import { TopicHeader } from '../parts/topic-header.js';
+
+/** Parameters of the address, and of GET /records alike. */
+const FIELDS = [
+  { name: 'text', label: 'Text', placeholder: 'anywhere', type: 'search' },
+  { name: 'key', label: 'Key', placeholder: 'exactly' },
+  { name: 'field', label: 'JSON field', placeholder: 'customer.id=42' },
+  { name: 'header', label: 'Header', placeholder: 'name=value' },
+  { name: 'partition', label: 'Partition', placeholder: 'all', inputmode: 'numeric' },
+  { name: 'from', label: 'From offset or time', placeholder: 'newest', list: 'places' },
+];
+
+function Question({ query }) {
+  const form = useRef();
+  useEffect(() => FIELDS.forEach(({ name }) => (form.current.elements[name].value = query[name] ?? '')), [query]);
+  const submit = event => {
+    event.preventDefault();
+    setQuery(Object.fromEntries(new FormData(form.current)));
+  };
+  return html`
+    <form ref=${form} class="fields" role="search" onSubmit=${submit}>
+      ${FIELDS.map(field => html`<${Field} ...${field} />`)}
+      <datalist id="places">${['earliest', '-15m', '-1h', '-1d', `${new Date().toISOString().slice(0, 13)}:00:00Z`].map(place => html`<option value=${place} />`)}</datalist>
+      <button>Search</button>
+    </form>`;
+}
+
+/** Never "nothing" for what was not looked at. */
+function extent({ searched, remaining, behind, hasJumped, stretches, failure }, shown) {
+  if (!stretches.length) return failure ? '' : 'Searching…';
+  const all = searched + remaining + behind;
+  const looked = searched < all ? `${number(searched)} of ${number(all)}` : `all ${number(all)}`;
+  return `${count(shown, 'record')} shown, searched ${looked}.${hasJumped ? ' More come than can be shown: pause to read back without a gap.' : ''}`;
+}
+
+function Found({ topic, asked, query, view }) {
+  const [, redraw] = useState();
+  const [isPaused, setPaused] = useState(false);
+  const search = useMemo(() => new Search({ topic, ...asked }, () => redraw({})), []);
+  const followed = useRef(view.topic.written);
+  useEffect(() => {
+    search.more();
+    return () => search.close();
+  }, []);
+  useEffect(() => {
+    const isDue = followed.current !== view.topic.written || search.behind || (search.failure && search.failure.status !== 400);
+    if (isDue && !asked.from && !isPaused && !search.isBusy) {
+      followed.current = view.topic.written;
+      search.follow();
+    }
+  }, [view.at_ms, isPaused]);
+
+  const { records, remaining } = search;
+  const deadLetters = records.filter(isDeadLetter);
+  const save = () => download(`${topic}.ndjson`, '/stream', { ...asked, topics: topic, from: asked.from || 'earliest', follow: false, as: 'ndjson' });
+  const more = () => {
+    setPaused(true);
+    search.more();
+  };
+  return html`
+    <div class="toolbar">
+      <${Badge} tone=${asked.from || isPaused ? '' : 'good'}>${asked.from ? 'oldest first' : isPaused ? 'paused' : 'live'}<//>
+      <p class="muted grows">${extent(search, records.length)}</p>
+      <${Switch} name="committed" query=${query}>Committed only<//>
+      ${!asked.from && html`<button onClick=${() => setPaused(!isPaused)}>${isPaused ? 'Resume' : 'Pause'}</button>`}
+      ${deadLetters.length > 0 && html`<${SendBack} label="Send ${number(deadLetters.length)} back" records=${deadLetters} />`}
+      <button title="All that matches, not only what is shown" onClick=${() => save().catch(failure => announce(failure.message))}>Download</button>
+    </div>
+    <${Failure} of=${search.failure} />
+    ${records.length > 0 && html`
+      <div class="card records">
+        <div aria-hidden="true"><span>Time</span><span>Partition · offset</span><span>Key</span><span>Value</span></div>
+        ${records.map(record => html`<${Record} key="${record.partition} ${record.offset}" record=${record} onOpen=${() => setPaused(true)} />`)}
+      </div>`}
+    ${!records.length && search.stretches.length > 0 && html`
+      <div class="card empty">${remaining ? 'Nothing found so far.' : search.searched ? 'No record matches.' : 'No records here yet.'}</div>`}
+    ${remaining > 0 && html`
+      <div class="pager"><span class="muted">${number(remaining)} not searched yet</span><button onClick=${more}>${asked.from ? 'Newer' : 'Older'} records</button></div>`}`;
+}
+
+export default function Records({ name, query }) {
+  const live = useLive(path`/live/topics/${name}`, { limit: 1 });
+  const asked = {
+    ...Object.fromEntries(FIELDS.map(field => [field.name, query[field.name]])),
+    isolation: query.committed && 'read_committed',
+    decode: true,
+  };
+  return html`
+    <${TopicHeader} name=${name} tab="/records" live=${live}><${Produce} label="Produce" look="primary" topic=${name} /><//>
+    ${live.view && html`<${Question} query=${query} /><${Found} key=${asText(asked)} topic=${name} asked=${asked} query=${query} view=${live.view} />`}`;
+}

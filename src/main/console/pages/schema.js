@@ -1,0 +1,58 @@
+// One subject: its versions, and what a new one must be compatible with.
+import { html } from '../lib/html.js';
+import { go, path } from '../lib/address.js';
+import { ask, get } from '../lib/api.js';
+import { words } from '../lib/format.js';
+import { useAnswer, useLive } from '../lib/live.js';
+import { Code, indented } from '../parts/code.js';
+import { Action, Delete, Field } from '../parts/form.js';
+import { Failure, Figures, Header, Section, Status } from '../parts/layout.js';
+import { Register, TYPES } from '../parts/register.js';
+import { Table, figure } from '../parts/table.js';
+
+const LEVELS = Object.entries({
+  BACKWARD: 'it reads data of the last version',
+  BACKWARD_TRANSITIVE: 'it reads data of all versions',
+  FORWARD: 'the last version reads its data',
+  FORWARD_TRANSITIVE: 'all versions read its data',
+  FULL: 'both ways, with the last version',
+  FULL_TRANSITIVE: 'both ways, with all versions',
+  NONE: 'anything is taken',
+}).map(([level, meaning]) => [level, `${words(level)}: ${meaning}`]);
+
+const REFERENCES = [
+  { label: 'Name', cell: row => row.name },
+  { label: 'Subject', cell: ({ subject, version }) => html`<a href=${path`#/schemas/${subject}?version=${version}`}>${subject}</a>` },
+  figure('Version', 'version'),
+];
+
+export default function Schema({ name, query }) {
+  const live = useLive('/live/changes');
+  const { answer, failure } = useAnswer(async () => live.view && Promise.all([
+    get(path`/subjects/${name}/versions`),
+    get(path`/subjects/${name}/versions/${query.version ?? 'latest'}`),
+    get(path`/config/${name}`, { defaultToGlobal: true }),
+  ]), [live.view?.schemas_offset, query.version]);
+  const [versions, shown, config] = answer ?? [];
+  return html`
+    <${Header} title=${name} within=${['#/schemas', 'Schemas']}>
+      ${answer && html`
+        <${Action} label="Compatibility" submit="Save" onSubmit=${body => ask('PUT', path`/config/${name}`, { body })}>
+          <${Field} label="A new version must be compatible" name="compatibility" value=${config.compatibilityLevel} options=${LEVELS} />
+        <//>
+        <${Delete} kind="subject" name=${name} onDelete=${() => ask('DELETE', path`/subjects/${name}`).then(() => go('#/schemas'))}>
+          Its versions are no longer listed. Records that were written with them can still be read.
+        <//>
+        <${Register} label="New version" after=${shown} />`}
+    <//>
+    <${Status} of=${live} />
+    <${Failure} of=${failure} />
+    ${answer && html`
+      <nav class="tabs" aria-label="Versions">
+        ${versions.toReversed().map(each => html`<a href=${path`#/schemas/${name}?version=${each}`} aria-current=${each === shown.version && 'page'}>Version ${each}</a>`)}
+      </nav>
+      <${Figures} of=${[['Format', TYPES[shown.schemaType ?? 'AVRO']], ['Id', shown.id], ['Compatibility', words(config.compatibilityLevel)]]} />
+      <${Code} of=${indented(shown.schema)} />
+      ${shown.references?.length > 0 && html`
+        <${Section} title="References"><${Table} label="References" columns=${REFERENCES} rows=${shown.references} id=${row => row.name} /><//>`}`}`;
+}

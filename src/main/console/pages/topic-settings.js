@@ -1,0 +1,14 @@
+// The settings of one topic.
+import { html } from '../lib/html.js';
+import { path } from '../lib/address.js';
+import { useLive } from '../lib/live.js';
+import { Settings } from '../parts/settings.js';
+import { TopicHeader } from '../parts/topic-header.js';
+
+export default function TopicSettings({ name, query }) {
+  const live = useLive(path`/live/topics/${name}`, { limit: 1 });
+  const scopes = [{ path: path`/topics/${name}/configs`, source: 'DYNAMIC_TOPIC_CONFIG' }];
+  return html`
+    <${TopicHeader} name=${name} tab="/settings" live=${live} />
+    ${live.view && html`<${Settings} scopes=${scopes} version=${live.view.metadata_index} query=${query} />`}`;
+}

@@ -1,0 +1,81 @@
+// One topic: its partitions and where they are, who writes it and who reads it.
+import { html } from '../lib/html.js';
+import { go, path } from '../lib/address.js';
+import { ask, session, v3 } from '../lib/api.js';
+import { ago, byteRate, bytes, count, number, rate } from '../lib/format.js';
+import { useLive } from '../lib/live.js';
+import { GROUP, REPLICAS, lagColumns } from '../parts/columns.js';
+import { Action, Delete, Field } from '../parts/form.js';
+import { Badge, Figures, Section } from '../parts/layout.js';
+import { Table, actions, figure } from '../parts/table.js';
+import { TopicHeader } from '../parts/topic-header.js';
+
+function Move({ topic, of: { partition, replicas, removing } }) {
+  const submit = async ({ nodes }) => {
+    const resource = v3(path`/topics/${topic}/partitions/${partition}`);
+    await ask('PUT', `${resource}/reassignment`, { body: { replicas: nodes.match(/\d+/g).map(Number) } });
+    await ask('POST', `${resource}/leader:elect`);
+    return `Partition ${partition} goes to ${nodes}`;
+  };
+  return html`
+    <${Action} label="Move" look="plain" title="Move ${topic}-${partition}" onSubmit=${submit}>
+      <${Field} label="Nodes, the leader first" name="nodes" value=${replicas.filter(node => !removing.includes(node)).join(', ')}
+        required pattern="\\s*\\d[\\d,\\s]*" hint="Another order moves only the leader. New nodes copy the log first, while clients go on." />
+    <//>`;
+}
+
+const partitionColumns = topic => [
+  { label: 'Partition', cell: ({ partition }) => html`<a href=${path`#/topics/${topic}/records?partition=${partition}`}>${partition}</a>` },
+  { label: 'Leader', cell: ({ leader }) => (leader < 0 ? html`<${Badge} tone="critical">none<//>` : `Node ${leader}`) },
+  REPLICAS,
+  figure('First offset', 'start_offset'),
+  figure('Next offset', 'end_offset'),
+  figure('Size', 'size_bytes', bytes),
+  figure('Records in', 'records_in', rate),
+  actions(row => session.may_describe_cluster && html`<${Move} topic=${topic} of=${row} />`),
+];
+
+const clientColumns = nowMs => [
+  { label: 'Client', cell: row => row.client_id || '(no id)' },
+  { label: 'Does', cell: row => (row.writes ? 'writes' : 'reads') },
+  { label: 'From', cell: ({ user, host }) => (user === 'ANONYMOUS' ? host : `${user} at ${host}`) },
+  figure('Rate', 'bytes', byteRate),
+  { label: 'Last records', isNumber: true, cell: row => ago(row.last_ms, nowMs) },
+];
+
+const Details = ({ view: { topic, partitions, groups, clients, at_ms } }) => html`
+  <${Figures} of=${[
+    ['Records', number(topic.records), `in ${count(topic.partitions, 'partition')}`],
+    ['Size', bytes(topic.size_bytes), `× ${count(topic.replication_factor, 'replica')}`],
+    ['In', rate(topic.records_in), byteRate(topic.bytes_in)],
+    ['Out', byteRate(topic.bytes_out)],
+  ]} />
+  <${Section} title="Partitions">
+    <${Table} label="Partitions" columns=${partitionColumns(topic.name)} page=${partitions} id=${row => row.partition} />
+  <//>
+  <${Section} title="Groups that read it">
+    <${Table} label="Groups" columns=${[...GROUP, figure('Members', 'members'), ...lagColumns(at_ms)]} rows=${groups} id=${row => row.name}>
+      No group has committed an offset here.
+    <//>
+  <//>
+  ${session.may_describe_cluster && html`
+    <${Section} title="Clients">
+      <${Table} label="Clients" columns=${clientColumns(at_ms)} rows=${clients} id=${row => [row.client_id, row.user, row.host, row.writes].join()}>
+        Nobody has written or read records lately.
+      <//>
+    <//>`}`;
+
+export default function Topic({ name, query }) {
+  const live = useLive(path`/live/topics/${name}`, { offset: query.offset });
+  const resource = v3(path`/topics/${name}`);
+  const more = live.view?.topic.partitions + 1;
+  return html`
+    <${TopicHeader} name=${name} tab="" live=${live}>
+      <${Action} label="Add partitions" onSubmit=${({ all }) => ask('PATCH', resource, { body: { partitions_count: Number(all) } })}>
+        <${Field} label="Partitions in all" name="all" type="number" min=${more} value=${more} required
+          hint="This cannot be undone, and keys then go to other partitions than before." />
+      <//>
+      <${Delete} kind="topic" name=${name} onDelete=${() => ask('DELETE', resource).then(() => go('#/topics'))}>All its records are deleted for good.<//>
+    <//>
+    ${live.view && html`<${Details} view=${live.view} />`}`;
+}

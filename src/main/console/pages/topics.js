@@ -1,0 +1,56 @@
+// All topics, however many.
+import { html } from '../lib/html.js';
+import { go, path } from '../lib/address.js';
+import { ask, v3 } from '../lib/api.js';
+import { byteRate, bytes, count, number, rate } from '../lib/format.js';
+import { useLive } from '../lib/live.js';
+import { topicLink } from '../parts/columns.js';
+import { Action, Field } from '../parts/form.js';
+import { Badge, Header, Status } from '../parts/layout.js';
+import { Filter, Switch, Table, figure, paging, sorted } from '../parts/table.js';
+
+const trouble = what => what && html`<${Badge} tone=${what === 'under replicated' ? 'warning' : 'critical'}>${what}<//>`;
+
+const COLUMNS = [
+  { label: 'Topic', sort: 'name', cell: row => html`${topicLink(row.name)} ${trouble(row.trouble)}` },
+  sorted(figure('Partitions', 'partitions')),
+  figure('Replicas', 'replication_factor'),
+  { ...sorted(figure('Records', 'records')), cell: row => html`<a href=${path`#/topics/${row.name}/records`}>${number(row.records)}</a>` },
+  sorted(figure('Size', 'size_bytes', bytes)),
+  sorted(figure('Records in', 'records_in', rate)),
+  sorted(figure('In', 'bytes_in', byteRate)),
+  sorted(figure('Out', 'bytes_out', byteRate)),
+];
+
+async function create({ name, partitions, replicas, policy }) {
+  const body = {
+    topic_name: name,
+    partitions_count: Number(partitions) || undefined,
+    replication_factor: Number(replicas) || undefined,
+    configs: policy ? [{ name: 'cleanup.policy', value: policy }] : [],
+  };
+  await ask('POST', v3('/topics'), { body });
+  go(path`#/topics/${name}`);
+}
+
+export default function Topics({ query }) {
+  const live = useLive('/live/topics', { ...paging(query), internal: query.internal });
+  const page = live.view?.topics;
+  return html`
+    <${Header} title="Topics" note=${page && count(page.total, 'topic')}>
+      <${Action} label="New topic" look="primary" submit="Create" onSubmit=${create}>
+        <${Field} label="Name" name="name" required />
+        <div class="fields">
+          <${Field} label="Partitions" name="partitions" type="number" min="1" placeholder="default" />
+          <${Field} label="Replicas" name="replicas" type="number" min="1" placeholder="default" />
+          <${Field} label="Old records" name="policy" options=${[['', 'default'], ['delete', 'are deleted'], ['compact', 'are compacted']]} />
+        </div>
+      <//>
+    <//>
+    <div class="toolbar"><${Filter} label="Filter topics" query=${query} /><${Switch} name="internal" query=${query}>Internal topics<//></div>
+    <${Status} of=${live} />
+    ${page && html`
+      <${Table} label="Topics" columns=${COLUMNS} page=${page} id=${row => row.name} order=${query.sort ?? 'name'}>
+        ${query.filter ? 'No topic has that in its name.' : html`No topics yet. Make one here, or by <code>echo hello | bin/milena produce greetings</code>`}
+      <//>`}`;
+}

@@ -1,0 +1,38 @@
+// Columns that tables of several pages have.
+import { html } from '../lib/html.js';
+import { path } from '../lib/address.js';
+import { duration, words } from '../lib/format.js';
+import { Badge } from './layout.js';
+import { figure, sorted } from './table.js';
+
+export const topicLink = name => html`<a href=${path`#/topics/${name}`}>${name}</a>`;
+
+export const NODE = [
+  { label: 'Node', cell: ({ node }) => html`<a href=${path`#/cluster/${node}`}>Node ${node}</a>` },
+  { label: 'State', cell: ({ state }) => html`<${Badge} tone=${state === 'live' ? 'good' : 'critical'}>${state}<//>` },
+];
+
+function Replica({ node, of: { in_sync, adding, removing } }) {
+  const note = adding.includes(node) ? 'joining' : removing.includes(node) ? 'leaving' : !in_sync.includes(node) && 'not in sync';
+  return html`<${Badge} tone=${note ? 'warning' : ''}>${node}${note && ` ${note}`}<//> `;
+}
+
+export const REPLICAS = { label: 'Replicas', cell: row => row.replicas.map(node => html`<${Replica} node=${node} of=${row} />`) };
+
+/** How long the oldest unread record has waited, in milliseconds; null where that is not known. */
+export const lagMs = ({ lag, oldest_ms }, nowMs) => (lag === 0 ? 0 : oldest_ms === null ? null : Math.max(0, nowMs - oldest_ms));
+
+export const lagColumns = nowMs => [
+  sorted(figure('Lag', 'lag')),
+  { label: 'Behind by', isNumber: true, cell: row => html`<span class=${row.lag ? '' : 'muted'}>${duration(lagMs(row, nowMs))}</span>` },
+];
+
+export function GroupState({ of: { state, finding } }) {
+  if (finding && finding.severity !== 'note') return html`<${Badge} tone=${finding.severity}>${words(state)}, needs a look<//>`;
+  return html`<${Badge} tone=${{ Stable: 'good', Empty: '' }[state] ?? 'warning'}>${words(state)}<//>`;
+}
+
+export const GROUP = [
+  { label: 'Group', sort: 'name', cell: ({ name }) => html`<a href=${path`#/groups/${name}`}>${name || '(no name)'}</a>` },
+  { label: 'State', sort: 'state', cell: row => html`<${GroupState} of=${row} />` },
+];

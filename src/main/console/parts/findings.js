@@ -1,0 +1,26 @@
+// What does not advance: the cause, since when, and what to do. The sentences are the node's.
+import { html } from '../lib/html.js';
+import { path } from '../lib/address.js';
+import { ago, number, time } from '../lib/format.js';
+import { Badge, Prose } from './layout.js';
+
+const PAGES = { node: 'cluster', topic: 'topics', group: 'groups' };
+
+/** @param {{of: object[], nowMs: number, hasLinks?: boolean}} properties */
+export const Findings = ({ of, nowMs, hasLinks }) => of.length > 0 && html`
+  <ul class="card findings">
+    ${of.map(({ severity, about, title, cause, remedy, since_ms, names, names_count }) => html`
+      <li>
+        <${Badge} tone=${severity}>${severity}<//>
+        <div>
+          <p class="heading"><b>${title}</b><span class="muted">since ${time(since_ms)} (${ago(since_ms, nowMs)})</span></p>
+          <p>${cause}</p>
+          ${remedy && html`<p class="muted"><${Prose} of=${remedy} /></p>`}
+          ${hasLinks && html`
+            <p class="links">
+              ${names.map(name => html`<a href=${path`#/${PAGES[about]}/${name}`}>${about === 'node' && 'Node '}${name}</a>`)}
+              ${names_count > names.length && html`<span class="muted">and ${number(names_count - names.length)} more</span>`}
+            </p>`}
+        </div>
+      </li>`)}
+  </ul>`;

@@ -1,0 +1,97 @@
+// Everything that changes something: a button, its dialog, and the node's answer if that is a refusal.
+import { html, useId, useLayoutEffect, useRef, useState } from '../lib/html.js';
+import { Failure } from './layout.js';
+
+/** An input with its label; with `options` ([value, label] each) a choice, with `rows` several lines. */
+export function Field({ label, hint, options, value, ...rest }) {
+  const initial = useRef(value).current; // What the user types stays while the page moves on.
+  const Input = rest.rows ? 'textarea' : 'input';
+  return html`
+    <label class="field">
+      <span>${label}</span>
+      ${options
+        ? html`<select ...${rest}>${options.map(([each, text]) => html`<option value=${each} selected=${each === initial}>${text ?? each}</option>`)}</select>`
+        : html`<${Input} defaultValue=${initial} autocomplete="off" autocapitalize="off" spellcheck=${false} ...${rest} />`}
+      ${hint && html`<small>${hint}</small>`}
+    </label>`;
+}
+
+/**
+ * @param {object} properties
+ * @param {(fields: object, previewed: any) => Promise} properties.onSubmit
+ * @param {{ask: (fields: object) => Promise, show: (answer) => any}} [properties.preview] is shown first, and anew after each change
+ */
+export function Form({ submit, isDangerous, onSubmit, onCancel, preview, children }) {
+  const [{ isBusy, failure, previewed }, setState] = useState({});
+  const needsPreview = preview && !previewed;
+  const send = async event => {
+    event.preventDefault();
+    if (isBusy) return;
+    const form = event.target;
+    const read = () => Object.fromEntries(new FormData(form));
+    const fields = read();
+    setState({ isBusy: true, previewed });
+    try {
+      const answer = await (needsPreview ? preview.ask(fields) : onSubmit(fields, previewed));
+      setState({ previewed: needsPreview && JSON.stringify(fields) === JSON.stringify(read()) && answer });
+    } catch (refused) {
+      setState({ failure: refused });
+    }
+  };
+  return html`
+    <form onSubmit=${send} onInput=${() => setState({ isBusy })}>
+      ${children}
+      ${previewed && html`<div role="status">${preview.show(previewed)}</div>`}
+      <${Failure} of=${failure} />
+      <div class="actions">
+        ${onCancel && html`<button type="button" onClick=${onCancel}>Cancel</button>`}
+        <button class=${isDangerous && !needsPreview ? 'danger' : 'primary'} aria-disabled=${isBusy}>${needsPreview ? 'Preview' : submit}</button>
+      </div>
+    </form>`;
+}
+
+/** Says for a moment that something is done. */
+export function announce(text) {
+  const toast = document.getElementById('toast');
+  toast.textContent = text;
+  setTimeout(() => toast.textContent === text && toast.replaceChildren(), 5000);
+}
+
+function Dialog({ title, onClose, onSubmit, ...form }) {
+  const dialog = useRef();
+  const id = useId();
+  useLayoutEffect(() => dialog.current.showModal(), []);
+  const close = () => dialog.current?.close();
+  const submit = async (...given) => {
+    const done = await onSubmit(...given);
+    close();
+    if (typeof done === 'string') announce(done);
+  };
+  return html`
+    <dialog ref=${dialog} aria-labelledby=${id} onClose=${onClose}>
+      <h2 id=${id}>${title}</h2>
+      <${Form} ...${form} onSubmit=${submit} onCancel=${close} />
+    </dialog>`;
+}
+
+/** A button that opens a {@link Form} in a dialog. A text that `onSubmit` yields is announced. */
+export function Action({ label, look, title = label, submit = label, ...form }) {
+  const [isOpen, setOpen] = useState(false);
+  return html`
+    <button class=${look} onClick=${() => setOpen(true)}>${label}</button>
+    ${isOpen && html`<${Dialog} title=${title} submit=${submit} ...${form} onClose=${() => setOpen(false)} />`}`;
+}
+
+/** Deletes nothing before its name was typed. Children say what is lost. */
+export function Delete({ kind, name, look, onDelete, children }) {
+  const confirm = async fields => {
+    if (fields.name !== name) throw new Error(`That is not the name of this ${kind}: nothing was deleted`);
+    await onDelete();
+    return `Deleted ${kind} ${name}`;
+  };
+  return html`
+    <${Action} label="Delete" look=${look} title="Delete ${kind} ${name}" isDangerous onSubmit=${confirm}>
+      <p>${children}</p>
+      <${Field} label="Type its name to confirm" name="name" required />
+    <//>`;
+}

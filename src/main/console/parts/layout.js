@@ -1,0 +1,46 @@
+// What every page is built of.
+import { html, useEffect } from '../lib/html.js';
+import { time } from '../lib/format.js';
+
+/** A page's title, the list that it is `within` as [address, label], and its actions as children. */
+export function Header({ title, within, note, children }) {
+  useEffect(() => {
+    document.title = `${title} · Milena`;
+  }, [title]);
+  return html`
+    <div class="header">
+      <div>
+        ${within && html`<a class="within" href=${within[0]}>${within[1]}</a>`}
+        <h1>${title}</h1>
+        ${note && html`<p class="muted">${note}</p>`}
+      </div>
+      <div class="actions">${children}</div>
+    </div>`;
+}
+
+export const Section = ({ title, actions, children }) => html`
+  <section>
+    <div class="heading"><h2>${title}</h2><div class="actions">${actions}</div></div>
+    ${children}
+  </section>`;
+
+/** @param {{of: [label: string, value: any, note?: any][]}} properties */
+export const Figures = ({ of }) => html`
+  <dl class="figures">
+    ${of.map(([label, value, note]) => html`<div><dt>${label}</dt><dd>${value}${note && html`<small>${note}</small>`}</dd></div>`)}
+  </dl>`;
+
+/** @param {{tone?: 'good'|'warning'|'critical'}} properties */
+export const Badge = ({ tone = '', children }) => html`<span class="badge ${tone}">${children}</span>`;
+
+/** Text whose `backticks` are code. */
+export const Prose = ({ of }) => of.split('`').map((part, i) => (i % 2 ? html`<code>${part}</code>` : part));
+
+export const Failure = ({ of }) => of && html`<p class="notice critical" role="alert">${of.message}</p>`;
+
+/** What keeps a live view from being whole and current, if anything. */
+export function Status({ of: { view, failure } }) {
+  if (!view) return failure ? html`<${Failure} of=${failure} />` : html`<p class="loading" role="status">Loading…</p>`;
+  if (failure) return html`<p class="notice warning" role="alert">${failure.message}. This is how it was at ${time(view.at_ms)}; trying again.</p>`;
+  return !view.complete && html`<p class="notice warning" role="status">Not every node has told all it has: some figures and groups may be missing.</p>`;
+}

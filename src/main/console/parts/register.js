@@ -1,0 +1,23 @@
+// A new schema, or a new version of one. The registry says why, if it is not compatible.
+import { html } from '../lib/html.js';
+import { go, path } from '../lib/address.js';
+import { ask } from '../lib/api.js';
+import { indented } from './code.js';
+import { Action, Field } from './form.js';
+
+export const TYPES = { AVRO: 'Avro', PROTOBUF: 'Protobuf', JSON: 'JSON Schema' };
+
+/** @param {{label: string, after?: object}} properties `after` is the version to begin with, whose references are kept */
+export function Register({ label, after }) {
+  const submit = async ({ subject = after.subject, schemaType, schema }) => {
+    const { id } = await ask('POST', path`/subjects/${subject}/versions`, { body: { schemaType, schema, references: after?.references } });
+    go(path`#/schemas/${subject}`);
+    return `Registered with id ${id}`;
+  };
+  return html`
+    <${Action} label=${label} look="primary" submit="Register" onSubmit=${submit}>
+      ${!after && html`<${Field} label="Subject" name="subject" required hint="For the values of the topic orders: orders-value" />`}
+      <${Field} label="Schema" name="schema" value=${after && indented(after.schema)} rows="14" required />
+      <${Field} label="Format" name="schemaType" value=${after?.schemaType} options=${Object.entries(TYPES)} />
+    <//>`;
+}

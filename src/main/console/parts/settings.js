@@ -1,0 +1,76 @@
+// The settings of a topic or a node, each with Kafka's documentation, changed in place.
+import { html, useLayoutEffect, useRef, useState } from '../lib/html.js';
+import { path } from '../lib/address.js';
+import { ask, get, v3 } from '../lib/api.js';
+import { bytes, duration } from '../lib/format.js';
+import { useAnswer } from '../lib/live.js';
+import { Action, Field, Form, announce } from './form.js';
+import { Badge, Failure, Prose } from './layout.js';
+import { Filter, Switch, matches } from './table.js';
+
+const SOURCES = {
+  DYNAMIC_TOPIC_CONFIG: 'set for this topic',
+  DYNAMIC_BROKER_CONFIG: 'set for this node',
+  DYNAMIC_DEFAULT_BROKER_CONFIG: 'set for all nodes',
+  STATIC_BROKER_CONFIG: 'set at the start',
+};
+
+/** Kafka writes its documentation in HTML. */
+const plain = documentation => (documentation ?? '').replace(/<\/?code>/g, '`').replace(/<\/?a\b[^>]*>/g, '').replace(/<\/?[a-z][^>]*>/g, ' ');
+
+/** 604800000 as "7 days". */
+function inUnits({ name, value }) {
+  if (!(value >= 1000 && value < Number.MAX_SAFE_INTEGER)) return null;
+  return name.endsWith('.ms') ? duration(Number(value)) : name.endsWith('.bytes') && bytes(Number(value));
+}
+
+function Setting({ setting, scopes }) {
+  const { name, value, source } = setting;
+  const [isEdited, setEdited] = useState(null);
+  const element = useRef();
+  useLayoutEffect(() => void (isEdited !== null && element.current.querySelector('input, button').focus()), [isEdited]);
+  const setIn = scopes.find(scope => scope.source === source);
+  const inherited = setting.synonyms.find(each => each.source !== source);
+  const change = async (method, scope, body) => {
+    await ask(method, v3(scope + path`/${name}`), { body });
+    setEdited(false);
+    announce(`Changed ${name}`);
+  };
+  const form = html`
+    <${Form} submit="Save" onCancel=${() => setEdited(false)} onSubmit=${fields => change('PUT', fields.scope ?? scopes[0].path, { value: fields.value })}>
+      <${Field} label="New value" name="value" value=${value} type=${setting.is_sensitive ? 'password' : 'text'} />
+      ${scopes.length > 1 && html`<${Field} label="For" name="scope" value=${setIn?.path} options=${scopes.map(scope => [scope.path, scope.label])} />`}
+    <//>`;
+  return html`
+    <li ref=${element} onKeyDown=${event => event.key === 'Escape' && isEdited && setEdited(false)}>
+      <div>
+        <p><b>${name}</b> ${SOURCES[source] && html`<${Badge} tone=${setIn && 'good'}>${SOURCES[source]}<//>`}</p>
+        <p class="muted"><${Prose} of=${plain(setting.documentation)} /></p>
+      </div>
+      ${isEdited ? form : html`
+        <div class="value">
+          <p>${value ? html`<code>${value}</code>` : html`<i class="muted">${setting.is_sensitive ? 'hidden' : 'none'}</i>`} <span class="muted">${inUnits(setting)}</span></p>
+          ${!setting.is_read_only && html`<button class="plain" aria-label="Change ${name}" onClick=${() => setEdited(true)}>Change</button>`}
+          ${setIn && html`
+            <${Action} label="Unset" look="plain" title="Unset ${name}" onSubmit=${() => change('DELETE', setIn.path)}>
+              <p>It then is ${inherited ? html`<code>${inherited.value}</code>, from <code>${inherited.name}</code>` : 'the default'}.</p>
+            <//>`}
+        </div>`}
+    </li>`;
+}
+
+/**
+ * @param {object} properties
+ * @param {{path: string, source: string, label?: string}[]} properties.scopes where values can be set; the first is what is shown
+ * @param {number} properties.version changes when settings may have
+ */
+export function Settings({ scopes, version, query }) {
+  const { answer, failure } = useAnswer(() => get(v3(scopes[0].path), { include_documentation: true }), [version]);
+  const shown = answer?.data.filter(each => matches(each.name, query) && !(query.set && each.is_default));
+  return html`
+    <div class="toolbar"><${Filter} label="Filter settings" query=${query} /><${Switch} name="set" query=${query}>Only what is set<//></div>
+    <${Failure} of=${failure} />
+    ${shown && (shown.length
+      ? html`<ul class="card settings">${shown.map(each => html`<${Setting} key=${each.name} setting=${each} scopes=${scopes} />`)}</ul>`
+      : html`<div class="card empty">No such setting.</div>`)}`;
+}

@@ -1,0 +1,16 @@
+// What the pages of one topic have in common.
+import { html } from '../lib/html.js';
+import { path } from '../lib/address.js';
+import { Findings } from './findings.js';
+import { Header, Status } from './layout.js';
+
+const TABS = [['', 'Partitions and clients'], ['/records', 'Records'], ['/settings', 'Settings']];
+
+/** Children are the page's actions. */
+export const TopicHeader = ({ name, tab, live, children }) => html`
+  <${Header} title=${name} within=${['#/topics', 'Topics']}>${live.view && children}<//>
+  <nav class="tabs" aria-label="This topic">
+    ${TABS.map(([each, label]) => html`<a href=${path`#/topics/${name}` + each} aria-current=${each === tab && 'page'}>${label}</a>`)}
+  </nav>
+  <${Status} of=${live} />
+  ${live.view && html`<${Findings} of=${live.view.findings} nowMs=${live.view.at_ms} />`}`;

@@ -1,0 +1,85 @@
+package io.milena.http.console;
+
+import akka.http.javadsl.model.HttpResponse;
+import akka.http.javadsl.model.headers.RawHeader;
+import io.milena.http.Answers;
+import io.milena.http.Client;
+import io.milena.http.Endpoint;
+import io.milena.http.Exchange;
+import io.milena.http.HttpFailure;
+import io.milena.http.HttpNode;
+import io.milena.security.Authorizer;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.security.auth.KafkaPrincipal;
+
+/**
+ * {@code /console/...}, which is open to all as it says nothing of the cluster, and {@code
+ * /session}.
+ */
+public final class ConsoleEndpoints {
+
+  private final HttpNode node;
+  private final Map<String, ConsoleFile> files = new ConcurrentHashMap<>();
+
+  public ConsoleEndpoints(HttpNode node) {
+    this.node = node;
+  }
+
+  /** What it serves. */
+  public List<Endpoint> endpoints() {
+    return List.of(
+        new Endpoint(
+            "GET",
+            "/console",
+            exchange ->
+                exchange.request().getUri().path().endsWith("/")
+                    ? file(exchange, "index.html")
+                    : Answers.now(redirect())),
+        new Endpoint("GET", "/console/{file}", exchange -> file(exchange, exchange.path("file"))),
+        new Endpoint(
+            "GET",
+            "/console/{folder}/{file}",
+            exchange -> file(exchange, exchange.path("folder") + "/" + exchange.path("file"))),
+        new Endpoint("GET", "/session", this::session));
+  }
+
+  /**
+   * From a path at the root to the console; relative, as a proxy may have the port below a path.
+   */
+  public static HttpResponse redirect() {
+    return HttpResponse.create()
+        .withStatus(302)
+        .addHeader(RawHeader.create("Location", "console/"));
+  }
+
+  private CompletionStage<HttpResponse> file(Exchange exchange, String name) {
+    ConsoleFile file = files.computeIfAbsent(name, ConsoleFile::read);
+    if (file == null) {
+      throw new HttpFailure(
+          404, 404, "the console has no file " + name + ": it begins at /console/");
+    }
+    return Answers.now(file.answer(exchange));
+  }
+
+  private CompletionStage<HttpResponse> session(Exchange exchange) {
+    Client client = exchange.client();
+    return Answers.now(
+        Answers.json(
+            200,
+            Answers.object()
+                .put("cluster_id", node.clusterId())
+                .put("node", node.identity().nodeId())
+                .put(
+                    "user",
+                    client.principal().equals(KafkaPrincipal.ANONYMOUS)
+                        ? null
+                        : client.principal().getName())
+                .put("has_logins", node.logins() != null)
+                .put("has_acls", !node.authorizer().equals(Authorizer.NONE))
+                .put("may_describe_cluster", client.allowsOnCluster(AclOperation.DESCRIBE))));
+  }
+}

@@ -1,0 +1,137 @@
+package io.milena.http.live;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.milena.cluster.NodeState;
+import io.milena.http.Answers;
+import io.milena.http.Client;
+import io.milena.http.Exchange;
+import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.NodeImage;
+import io.milena.metadata.image.ReplicaSetImage;
+import io.milena.monitor.Finding;
+import io.milena.monitor.Load;
+import io.milena.monitor.NodeReport;
+import io.milena.monitor.Survey;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import org.apache.kafka.common.acl.AclOperation;
+
+/**
+ * The nodes with their load and disks, the last hour, partitions that move, and the worst of what
+ * is wrong.
+ */
+record ClusterView(Client client) implements View {
+
+  private static final int FINDINGS_MAX = 4;
+
+  ClusterView(Exchange exchange) {
+    this(exchange.client());
+  }
+
+  @Override
+  public ObjectNode of(Observation observation) {
+    client.requireOnCluster(AclOperation.DESCRIBE);
+    Survey survey = observation.survey();
+    MetadataImage image = survey.image();
+    List<Finding> serious =
+        observation.findings().stream()
+            .takeWhile(each -> each.severity() != Finding.Severity.NOTE)
+            .toList();
+    ObjectNode view =
+        Answers.object()
+            .put("topics", image.topicsByName().size())
+            .put("partitions", partitions(image, _ -> true))
+            .put(
+                "partitions_led_elsewhere",
+                partitions(image, set -> set.leader() != set.replicas().getFirst()))
+            .put(
+                "groups",
+                survey.reports().values().stream().mapToInt(each -> each.groups().size()).sum())
+            .put("findings_count", serious.size())
+            .put("notes_count", observation.findings().size() - serious.size());
+    FindingsView.put(view, serious.stream().limit(FINDINGS_MAX));
+    ArrayNode nodes = view.putArray("nodes");
+    new TreeMap<>(image.nodes()).values().forEach(node -> nodes.add(node(observation, node)));
+    view.putArray("reassignments").addAll(reassignments(image));
+    return view.set("history", history(survey));
+  }
+
+  private static long partitions(MetadataImage image, Predicate<ReplicaSetImage> which) {
+    return image.replicaSets().values().stream()
+        .filter(which)
+        .mapToLong(set -> image.topics().partitionsBySet().getOrDefault(set.id(), 0))
+        .sum();
+  }
+
+  private static ObjectNode node(Observation observation, NodeImage node) {
+    Survey survey = observation.survey();
+    int id = node.id();
+    NodeReport report = survey.reports().get(id);
+    Load load = survey.load(id);
+    NodeImage.Endpoint endpoint = node.endpoint(observation.listener());
+    NodeState state =
+        node.fenced() ? NodeState.FENCED : report == null ? NodeState.SILENT : NodeState.LIVE;
+    ObjectNode json =
+        Answers.object()
+            .put("node", id)
+            .put("state", state.toString())
+            .put("address", endpoint == null ? null : endpoint.host() + ":" + endpoint.port())
+            .put("rack", node.rack().orElse(null))
+            .put("leads", partitions(survey.image(), set -> set.leader() == id))
+            .put("replicas", partitions(survey.image(), set -> set.replicas().contains(id)))
+            .put("in_sync", partitions(survey.image(), set -> set.isr().contains(id)));
+    if (report != null && load != null) {
+      NodeReport.Machine machine = report.machine();
+      json.put("started_ms", machine.startedMs())
+          .put("cores", load.cores())
+          .put("cores_max", machine.cores())
+          .put("heap_bytes", machine.heapBytes())
+          .put("heap_max_bytes", machine.heapMaxBytes())
+          .put("connections", machine.connections())
+          .put("records_in", load.recordsIn())
+          .put("bytes_in", load.bytesIn())
+          .put("bytes_out", load.bytesOut())
+          .put("log_bytes", load.logBytes());
+      ArrayNode disks = json.putArray("disks");
+      for (NodeReport.Disk disk : report.disks()) {
+        disks
+            .addObject()
+            .put("path", disk.path())
+            .put("failed", disk.hasFailed())
+            .put("total_bytes", disk.totalBytes())
+            .put("usable_bytes", disk.usableBytes());
+      }
+    }
+    return json;
+  }
+
+  private static List<ObjectNode> reassignments(MetadataImage image) {
+    if (image.replicaSets().values().stream().noneMatch(ReplicaSetImage::isReassigning)) {
+      return List.of();
+    }
+    return image.topicsByName().values().stream()
+        .flatMap(topic ->
+            topic.partitions().stream()
+                .filter(each -> image.replicaSetOf(each).isReassigning())
+                .map(each -> TopicView.placement(image, each).put("topic", topic.name())))
+        .limit(LISTED_MAX)
+        .toList();
+  }
+
+  /** By columns, as plots take it. */
+  private static ObjectNode history(Survey survey) {
+    SortedMap<Long, Load> loads =
+        Load.overTime(survey.reports().values().stream().map(NodeReport::history).toList());
+    ObjectNode json = Answers.object();
+    loads.keySet().forEach(json.putArray("at_ms")::add);
+    loads.values().stream().mapToDouble(Load::cores).forEach(json.putArray("cores")::add);
+    loads.values().stream().mapToDouble(Load::recordsIn).forEach(json.putArray("records_in")::add);
+    loads.values().stream().mapToDouble(Load::bytesIn).forEach(json.putArray("bytes_in")::add);
+    loads.values().stream().mapToDouble(Load::bytesOut).forEach(json.putArray("bytes_out")::add);
+    loads.values().stream().mapToLong(Load::logBytes).forEach(json.putArray("log_bytes")::add);
+    return json;
+  }
+}

@@ -1,0 +1,50 @@
+package io.milena.http.live;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.milena.http.Answers;
+import io.milena.http.Client;
+import io.milena.http.Exchange;
+import io.milena.monitor.Finding;
+import java.util.Locale;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.apache.kafka.common.acl.AclOperation;
+
+/** Everything that does not advance, and why. */
+record FindingsView(Client client, Paging<Finding> paging) implements View {
+
+  private static final int NAMES_MAX = 8;
+
+  FindingsView(Exchange exchange) {
+    this(exchange.client(), Paging.of(exchange, Finding.ORDER, Map.of()));
+  }
+
+  @Override
+  public ObjectNode of(Observation observation) {
+    client.requireOnCluster(AclOperation.DESCRIBE);
+    Stream<Finding> wanted =
+        observation.findings().stream()
+            .filter(each ->
+                paging.matches(each.title()) || each.names().stream().anyMatch(paging::matches));
+    return Answers.object().set("findings", paging.page(wanted).json(FindingsView::json));
+  }
+
+  /** Gives another view its findings. */
+  static void put(ObjectNode view, Stream<Finding> findings) {
+    view.putArray("findings").addAll(findings.limit(LISTED_MAX).map(FindingsView::json).toList());
+  }
+
+  static ObjectNode json(Finding finding) {
+    ObjectNode json =
+        Answers.object()
+            .put("severity", finding.severity().name().toLowerCase(Locale.ROOT))
+            .put("about", finding.about().name().toLowerCase(Locale.ROOT))
+            .put("title", finding.title())
+            .put("cause", finding.cause())
+            .put("remedy", finding.remedy())
+            .put("since_ms", finding.sinceMs())
+            .put("names_count", finding.names().size());
+    finding.names().stream().limit(NAMES_MAX).forEach(json.putArray("names")::add);
+    return json;
+  }
+}

@@ -1,0 +1,77 @@
+package io.milena.http.live;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.milena.group.GroupStatus;
+import io.milena.http.Answers;
+import io.milena.http.Client;
+import io.milena.monitor.Backlog;
+import io.milena.monitor.Backlog.Place;
+import io.milena.monitor.GroupDiagnosis;
+import io.milena.monitor.Survey;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.resource.ResourceType;
+import org.jspecify.annotations.Nullable;
+
+/** A group, and how many offsets it is behind in the topics that are looked at. */
+record GroupRow(GroupStatus group, long lag) {
+
+  private static final int TOPICS_MAX = 3;
+
+  static GroupRow of(Survey survey, GroupStatus group) {
+    return new GroupRow(group, survey.lag(group));
+  }
+
+  /** As a client may see it. */
+  static GroupRow of(Survey survey, GroupStatus group, Client client) {
+    return of(
+        survey,
+        group.within(topic -> client.allows(AclOperation.DESCRIBE, ResourceType.TOPIC, topic)));
+  }
+
+  String name() {
+    return group.groupId();
+  }
+
+  /** Writes any of these rows; leaders are asked once for all of them. */
+  static Function<GroupRow, ObjectNode> json(Observation observation, List<GroupRow> rows) {
+    Map<Place, Backlog> backlogs =
+        observation.backlogs(
+            rows.stream().flatMap(row -> GroupDiagnosis.places(row.group)).toList());
+    return row -> row.json(observation, backlogs);
+  }
+
+  private ObjectNode json(Observation observation, Map<Place, Backlog> backlogs) {
+    ObjectNode json =
+        Answers.object()
+            .put("name", name())
+            .put("protocol_type", group.protocolType())
+            .put("state", group.state().protocolName())
+            .put("members", group.members().size())
+            .put("lag", lag)
+            .put("oldest_ms", oldestMs(GroupDiagnosis.places(group), backlogs))
+            .put("topics_count", group.offsets().size());
+    group.offsets().keySet().stream()
+        .sorted()
+        .limit(TOPICS_MAX)
+        .forEach(json.putArray("topics")::add);
+    observation
+        .finding(group)
+        .ifPresent(finding -> json.set("finding", FindingsView.json(finding)));
+    return json;
+  }
+
+  /** When the oldest batch was written that waits at any of these places; null for none. */
+  static @Nullable Long oldestMs(Stream<Place> places, Map<Place, Backlog> backlogs) {
+    return places
+        .flatMap(place -> Stream.ofNullable(backlogs.get(place)))
+        .map(Backlog::oldestMs)
+        .filter(ms -> ms != Backlog.NONE)
+        .min(Comparator.naturalOrder())
+        .orElse(null);
+  }
+}

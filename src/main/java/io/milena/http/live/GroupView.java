@@ -1,0 +1,165 @@
+package io.milena.http.live;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.milena.cluster.Trouble;
+import io.milena.group.CommittedOffset;
+import io.milena.group.GroupStatus;
+import io.milena.group.GroupStatus.MemberStatus;
+import io.milena.http.Answers;
+import io.milena.http.Client;
+import io.milena.http.Exchange;
+import io.milena.http.HttpFailure;
+import io.milena.http.group.Groups;
+import io.milena.monitor.Backlog;
+import io.milena.monitor.Backlog.Place;
+import io.milena.monitor.GroupDiagnosis;
+import io.milena.monitor.NodeReport;
+import io.milena.monitor.Survey;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.resource.ResourceType;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One group: its members and what each reads, its lag in each partition, and why it last
+ * rebalanced.
+ */
+record GroupView(Client client, String name, Paging<Reading> paging) implements View {
+
+  private static final Comparator<Reading> BY_PARTITION =
+      Comparator.comparing(Reading::partition, Groups.ORDER);
+
+  /** A partition that the group reads or has read. */
+  record Reading(
+      TopicPartition partition,
+      @Nullable CommittedOffset committed,
+      NodeReport.@Nullable Partition led,
+      @Nullable MemberStatus member) {
+
+    @Nullable Long lag() {
+      return committed == null || led == null ? null : led.lag(committed.offset());
+    }
+
+    Stream<Place> place() {
+      return Stream.ofNullable(committed).map(each -> new Place(partition, each.offset()));
+    }
+
+    ObjectNode json(Map<Place, Backlog> backlogs) {
+      return Answers.object()
+          .put("topic", partition.topic())
+          .put("partition", partition.partition())
+          .put("offset", committed == null ? null : committed.offset())
+          .put("committed_ms", committed == null ? null : committed.commitTimestampMs())
+          .put("end_offset", led == null ? null : led.highWatermark())
+          .put("lag", lag())
+          .put("oldest_ms", GroupRow.oldestMs(place(), backlogs))
+          .put("client_id", member == null ? null : member.clientId());
+    }
+  }
+
+  GroupView(Exchange exchange) {
+    this(
+        exchange.client(),
+        exchange.path("group"),
+        Paging.of(
+            exchange, BY_PARTITION, Map.of("topic", BY_PARTITION, "lag", Paging.by(Reading::lag))));
+  }
+
+  @Override
+  public ObjectNode of(Observation observation) {
+    client.require(AclOperation.DESCRIBE, ResourceType.GROUP, name);
+    Survey survey = observation.survey();
+    GroupRow row = GroupRow.of(survey, find(survey), client);
+    GroupStatus group = row.group();
+    List<Reading> readings = readings(survey, group);
+    Paging.Page<Reading> page = paging.page(readings.stream());
+    Map<Place, Backlog> backlogs =
+        observation.backlogs(page.rows().stream().flatMap(Reading::place).toList());
+    ObjectNode view = Answers.object();
+    view.set("group", GroupRow.json(observation, List.of(row)).apply(row));
+    view.set("partitions", page.json(each -> each.json(backlogs)));
+    view.putArray("members").addAll(members(group, readings));
+    ArrayNode rebalances = view.putArray("rebalances");
+    group
+        .rebalances()
+        .forEach(
+            cause -> rebalances.addObject().put("at_ms", cause.atMs()).put("cause", cause.what()));
+    return view;
+  }
+
+  private GroupStatus find(Survey survey) {
+    return survey
+        .groups()
+        .filter(each -> each.groupId().equals(name))
+        .findAny()
+        .orElseThrow(() ->
+            survey.isComplete()
+                ? new HttpFailure(404, 404, "there is no group " + name)
+                : new HttpFailure(
+                    503,
+                    503,
+                    "no coordinator tells of group "
+                        + name
+                        + " now, but not all of them answer: try again"));
+  }
+
+  private List<Reading> readings(Survey survey, GroupStatus group) {
+    Map<TopicPartition, MemberStatus> readers = group.readers();
+    return Stream.concat(
+            readers.keySet().stream(), GroupDiagnosis.places(group).map(Place::partition))
+        .distinct()
+        .filter(each -> client.allows(AclOperation.DESCRIBE, ResourceType.TOPIC, each.topic()))
+        .sorted(Groups.ORDER)
+        .map(each -> {
+          Map<Integer, CommittedOffset> offsets = group.offsets().get(each.topic());
+          return new Reading(
+              each,
+              offsets == null ? null : offsets.get(each.partition()),
+              survey.partition(each.topic(), each.partition()),
+              readers.get(each));
+        })
+        .toList();
+  }
+
+  private static List<ObjectNode> members(GroupStatus group, List<Reading> readings) {
+    Map<String, Map<String, List<Integer>>> byMember = new HashMap<>();
+    for (Reading reading : readings) {
+      MemberStatus member = reading.member();
+      if (member != null) {
+        byMember
+            .computeIfAbsent(member.memberId(), _ -> new TreeMap<>())
+            .computeIfAbsent(reading.partition().topic(), _ -> new ArrayList<>())
+            .add(reading.partition().partition());
+      }
+    }
+    return group.members().stream()
+        .sorted(Comparator.comparing(MemberStatus::memberId))
+        .limit(LISTED_MAX)
+        .map(member -> {
+          ObjectNode json =
+              Answers.object()
+                  .put("member_id", member.memberId())
+                  .put("client_id", member.clientId())
+                  .put("host", member.clientHost().replace("/", ""))
+                  .put("awaited", member.isAwaited());
+          ArrayNode reads = json.putArray("reads");
+          byMember.getOrDefault(member.memberId(), Map.of()).entrySet().stream()
+              .limit(LISTED_MAX)
+              .forEach(topic ->
+                  reads
+                      .addObject()
+                      .put("topic", topic.getKey())
+                      .put("partitions", Trouble.ranges(topic.getValue())));
+          return json;
+        })
+        .toList();
+  }
+}

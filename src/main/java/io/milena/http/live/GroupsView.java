@@ -1,0 +1,41 @@
+package io.milena.http.live;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.milena.http.Answers;
+import io.milena.http.Client;
+import io.milena.http.Exchange;
+import io.milena.monitor.Survey;
+import java.util.Comparator;
+import java.util.Map;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.resource.ResourceType;
+
+/** The groups that the client may describe. */
+record GroupsView(Client client, Paging<GroupRow> paging) implements View {
+
+  private static final Comparator<GroupRow> BY_NAME = Comparator.comparing(GroupRow::name);
+  private static final Map<String, Comparator<GroupRow>> COLUMNS =
+      Map.of(
+          "name", BY_NAME,
+          "state", Comparator.comparing(row -> row.group().state()),
+          "members", Comparator.comparingInt(row -> row.group().members().size()),
+          "lag", Comparator.comparingLong(GroupRow::lag));
+
+  GroupsView(Exchange exchange) {
+    this(exchange.client(), Paging.of(exchange, BY_NAME, COLUMNS));
+  }
+
+  @Override
+  public ObjectNode of(Observation observation) {
+    Survey survey = observation.survey();
+    Paging.Page<GroupRow> page =
+        paging.page(
+            survey
+                .groups()
+                .filter(group -> paging.matches(group.groupId()))
+                .filter(group ->
+                    client.allows(AclOperation.DESCRIBE, ResourceType.GROUP, group.groupId()))
+                .map(group -> GroupRow.of(survey, group, client)));
+    return Answers.object().set("groups", page.json(GroupRow.json(observation, page.rows())));
+  }
+}

@@ -1,0 +1,139 @@
+package io.milena.http.live;
+
+import akka.NotUsed;
+import akka.http.javadsl.model.ContentType;
+import akka.http.javadsl.model.ContentTypes;
+import akka.http.javadsl.model.HttpProtocols;
+import akka.http.javadsl.model.HttpResponse;
+import akka.http.javadsl.model.headers.RawHeader;
+import akka.japi.Pair;
+import akka.stream.javadsl.Source;
+import akka.util.ByteString;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.milena.http.Answers;
+import io.milena.http.EndlessAnswer;
+import io.milena.http.Endpoint;
+import io.milena.http.Exchange;
+import io.milena.http.HttpFailure;
+import io.milena.http.HttpNode;
+import io.milena.monitor.NodeReport;
+import io.milena.monitor.Survey;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Sends views as lines of JSON: the first has all fields, each further one those that have changed.
+ * The next line is asked for once the connection has taken the last, so a reader that stalls costs
+ * nothing.
+ */
+public final class LiveEndpoints {
+
+  private static final Logger LOG = LoggerFactory.getLogger(LiveEndpoints.class);
+
+  private static final ContentType NDJSON = ContentTypes.parse("application/x-ndjson");
+  private static final int OPEN_MAX = 100;
+
+  private final Surveyor surveyor;
+  private final AtomicInteger open = new AtomicInteger();
+
+  public LiveEndpoints(HttpNode node) {
+    this.surveyor = new Surveyor(node);
+  }
+
+  /** What it serves. */
+  public List<Endpoint> endpoints() {
+    return List.of(
+        endpoint("/live/cluster", ClusterView::new),
+        endpoint("/live/findings", FindingsView::new),
+        endpoint("/live/topics", TopicsView::new),
+        endpoint("/live/topics/{topic}", TopicView::new),
+        endpoint("/live/groups", GroupsView::new),
+        endpoint("/live/groups/{group}", GroupView::new),
+        endpoint("/live/changes", _ -> LiveEndpoints::changes));
+  }
+
+  /** For pages that have their facts from other resources: when to ask those again. */
+  private static ObjectNode changes(Observation observation) {
+    NodeReport.Partition schemas = observation.survey().partition("_schemas", 0);
+    return Answers.object().put("schemas_offset", schemas == null ? 0 : schemas.highWatermark());
+  }
+
+  private Endpoint endpoint(String pattern, Function<Exchange, View> viewOf) {
+    return new Endpoint(
+        "GET",
+        pattern,
+        exchange -> {
+          View view = viewOf.apply(exchange);
+          boolean follows =
+              exchange.queryFlag("follow", true)
+                  && exchange.request().protocol().equals(HttpProtocols.HTTP_1_1);
+          if (follows && open.get() >= OPEN_MAX) {
+            throw new HttpFailure(
+                503,
+                503,
+                OPEN_MAX
+                    + " views are open at this node, which is all it serves: close some, or ask"
+                    + " another node");
+          }
+          return surveyor
+              .now(observation -> whole(view, observation))
+              .thenApply(
+                  first -> follows ? following(exchange, view, first) : Answers.json(200, first))
+              .thenApply(
+                  response -> response.addHeader(RawHeader.create("Cache-Control", "no-store")));
+        });
+  }
+
+  private static ObjectNode whole(View view, Observation observation) {
+    Survey survey = observation.survey();
+    return view.of(observation)
+        .put("at_ms", survey.atMs())
+        .put("metadata_index", survey.image().appliedIndex())
+        .put("complete", survey.isComplete());
+  }
+
+  private HttpResponse following(Exchange exchange, View view, ObjectNode first) {
+    Source<ByteString, NotUsed> changes =
+        Source.unfoldAsync(
+            first,
+            sent ->
+                surveyor.next(observation -> {
+                  ObjectNode next = whole(view, observation);
+                  return Optional.of(Pair.create(next, line(changed(sent, next))));
+                }));
+    exchange.socket().endless();
+    return EndlessAnswer.response(
+            NDJSON,
+            Source.single(line(first))
+                .concat(changes)
+                .watchTermination((nothing, ended) -> {
+                  open.incrementAndGet();
+                  ended.whenComplete((_, failure) -> {
+                    open.decrementAndGet();
+                    // Who comes again is told why.
+                    LOG.debug("a view ends", failure);
+                  });
+                  return nothing;
+                })
+                .recoverWithRetries(1, RuntimeException.class, Source::empty))
+        .addHeader(RawHeader.create("X-Accel-Buffering", "no"));
+  }
+
+  private static ObjectNode changed(ObjectNode sent, ObjectNode next) {
+    ObjectNode changed = Answers.object();
+    next.forEachEntry((name, value) -> {
+      if (!value.equals(sent.get(name))) {
+        changed.set(name, value);
+      }
+    });
+    return changed;
+  }
+
+  private static ByteString line(ObjectNode json) {
+    return ByteString.fromArrayUnsafe(Answers.bytes(json)).concat(ByteString.fromString("\n"));
+  }
+}

@@ -1,0 +1,222 @@
+package io.milena.http.live;
+
+import io.milena.group.GroupStatus;
+import io.milena.http.HttpNode;
+import io.milena.metadata.image.TopicImage;
+import io.milena.monitor.Backlog;
+import io.milena.monitor.Backlog.Place;
+import io.milena.monitor.ChangeTimes;
+import io.milena.monitor.Finding;
+import io.milena.monitor.GroupDiagnosis;
+import io.milena.monitor.NodeDiagnosis;
+import io.milena.monitor.NodeReport;
+import io.milena.monitor.PartitionDiagnosis;
+import io.milena.monitor.Standstills;
+import io.milena.monitor.Survey;
+import io.milena.wire.HindrancesClient;
+import io.milena.wire.report.ReportClient;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What views are made of: the newest {@link Survey}, and what is asked for or worked out only when
+ * a view needs it. For the {@link Surveyor}'s thread.
+ */
+final class Observation implements AutoCloseable {
+
+  private static final Duration FRESH = Duration.ofMillis(500);
+  private static final long HINDRANCES_EVERY_MS = 5_000;
+
+  /** Batches whose age is read for one survey, at most; the others follow with the next. */
+  private static final int AGES_READ_MAX = 5_000;
+
+  private static final HindrancesClient.Told UNHINDERED =
+      new HindrancesClient.Told(List.of(), List.of(), Set.of());
+
+  private final HttpNode node;
+  private final ReportClient client;
+  private Survey survey;
+  private long surveyedNanos;
+  private Standstills standstills = Standstills.NONE;
+  private CompletableFuture<HindrancesClient.Told> asked =
+      CompletableFuture.completedFuture(UNHINDERED);
+  private long askedAtMs;
+  private HindrancesClient.Told told = UNHINDERED;
+  private @Nullable List<Finding> findings;
+
+  /** A batch keeps its time: that is read once, and remembered while each survey asks for it. */
+  private Carried<Place, Backlog> backlogs = new Carried<>(Map.of());
+
+  private int agesRead;
+
+  /** By title, of findings that have no time of their own. */
+  private Carried<String, Long> firstSeenMs = new Carried<>(Map.of());
+
+  /** What was needed for the last survey, and is for this one. */
+  private record Carried<K, V>(Map<K, V> last, Map<K, V> now) {
+    Carried(Map<K, V> last) {
+      this(last, new HashMap<>());
+    }
+
+    @Nullable V get(K key) {
+      return now.computeIfAbsent(key, last::get);
+    }
+  }
+
+  Observation(HttpNode node) {
+    this.node = node;
+    this.client = node.reporter().client(node.nodes());
+    this.survey = surveyAfter(null);
+    begin();
+  }
+
+  /** Who has just made a topic must find it. */
+  boolean isStale() {
+    return node.clock().monotonicNanos() - surveyedNanos > FRESH.toNanos()
+        || survey.image().appliedIndex() != node.metadata().image().appliedIndex();
+  }
+
+  /** Surveys anew. */
+  void advance() {
+    survey = surveyAfter(survey);
+    begin();
+  }
+
+  private Survey surveyAfter(@Nullable Survey previous) {
+    return new Survey(
+        node.clock().wallClockMs(), node.metadata().image(), client.reports(), previous);
+  }
+
+  private void begin() {
+    surveyedNanos = node.clock().monotonicNanos();
+    standstills = standstills.next(survey);
+    backlogs = new Carried<>(backlogs.now());
+    firstSeenMs = new Carried<>(firstSeenMs.now());
+    agesRead = 0;
+    findings = null;
+    // Nodes take half a second to see what stands still: a later survey has their answer.
+    if (!survey.suspectsHindrances()) {
+      asked = CompletableFuture.completedFuture(UNHINDERED);
+      told = UNHINDERED;
+    } else if (asked.isDone()) {
+      told = asked.join();
+      if (Math.abs(survey.atMs() - askedAtMs) >= HINDRANCES_EVERY_MS) {
+        askedAtMs = survey.atMs();
+        asked = HindrancesClient.askAll(node.nodes(), survey.image());
+      }
+    }
+  }
+
+  Survey survey() {
+    return survey;
+  }
+
+  /** Name of the Kafka listener whose addresses are shown. */
+  String listener() {
+    return node.listener();
+  }
+
+  /**
+   * Of those places before which records wait, as far as leaders tell. Only their times are
+   * current.
+   */
+  Map<Place, Backlog> backlogs(List<Place> places) {
+    Map<Place, Backlog> found = new HashMap<>();
+    Set<Place> unknown = new HashSet<>();
+    for (Place place : places) {
+      NodeReport.Partition led =
+          survey.partition(place.partition().topic(), place.partition().partition());
+      if (led == null || led.lag(place.committed()) == 0) {
+        continue;
+      }
+      Backlog known = backlogs.get(place);
+      if (known != null && isCurrent(known, place, led)) {
+        found.put(place, known);
+      } else if (agesRead++ < AGES_READ_MAX) {
+        unknown.add(place);
+      }
+    }
+    if (!unknown.isEmpty()) {
+      Map<Place, Backlog> read = client.backlogs(unknown);
+      backlogs.now().putAll(read);
+      found.putAll(read);
+    }
+    return found;
+  }
+
+  /** Whether the oldest batch that waits is still the same. */
+  private static boolean isCurrent(Backlog known, Place place, NodeReport.Partition led) {
+    return known.records() == led.lag(place.committed())
+        || (known.oldestMs() != Backlog.NONE && place.committed() >= led.logStartOffset());
+  }
+
+  PartitionDiagnosis partitions() {
+    return new PartitionDiagnosis(
+        survey.image(), node.identity().staticConfig(), told.hindrances());
+  }
+
+  /** What is the matter with a group. */
+  Optional<Finding> finding(GroupStatus group) {
+    return new GroupDiagnosis(survey, standstills, this::backlogs).of(group);
+  }
+
+  /**
+   * What is the matter with a topic.
+   *
+   * @param withTransactions which name other topics, and their producers
+   */
+  List<Finding> findings(TopicImage topic, boolean withTransactions) {
+    return dated(
+        Stream.concat(
+            partitions().findings(List.of(topic), node.reporter().changeTimes()).stream(),
+            transactions()
+                .filter(each -> withTransactions && each.names().contains(topic.name()))));
+  }
+
+  /** Of the whole cluster, the worst first. */
+  List<Finding> findings() {
+    if (findings == null) {
+      ChangeTimes times = node.reporter().changeTimes();
+      List<Finding> all = new ArrayList<>(NodeDiagnosis.of(survey, times));
+      if (node.reporter().isCutOff()) {
+        all.add(NodeDiagnosis.cutOff(node.identity().nodeId()));
+      }
+      all.addAll(partitions().findings(survey.image().topicsByName().values(), times));
+      transactions().forEach(all::add);
+      survey.groups().forEach(group -> finding(group).ifPresent(all::add));
+      findings = dated(all.stream());
+    }
+    return findings;
+  }
+
+  private Stream<Finding> transactions() {
+    return told.transactions().stream().map(PartitionDiagnosis::finding);
+  }
+
+  private List<Finding> dated(Stream<Finding> found) {
+    return found
+        .map(each -> each.sinceMs() != null ? each : each.since(firstSeenMs(each.title())))
+        .sorted(Finding.ORDER)
+        .toList();
+  }
+
+  private long firstSeenMs(String title) {
+    return firstSeenMs
+        .now()
+        .computeIfAbsent(title, _ -> firstSeenMs.last().getOrDefault(title, survey.atMs()));
+  }
+
+  @Override
+  public void close() {
+    client.close();
+  }
+}

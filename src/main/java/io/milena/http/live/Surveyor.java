@@ -1,0 +1,146 @@
+package io.milena.http.live;
+
+import io.milena.common.HeapRoom;
+import io.milena.http.HttpFailure;
+import io.milena.http.HttpNode;
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadMXBean;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Surveys the cluster for as long as somebody waits for a view, within a {@link Budget}. All of
+ * that runs on one thread, which ends, as all memory of it does, soon after the last one has gone.
+ */
+final class Surveyor {
+
+  /** Who goes from one page to the next finds the rates still known. */
+  private static final int IDLE_ROUNDS_MAX = 5;
+
+  private record Order<T>(Function<Observation, T> view, CompletableFuture<T> answer) {
+    void serve(Supplier<Observation> observation) {
+      try {
+        answer.complete(view.apply(observation.get()));
+      } catch (RuntimeException failure) {
+        answer.completeExceptionally(failure);
+      }
+    }
+  }
+
+  private final HttpNode node;
+  private final ScheduledThreadPoolExecutor thread =
+      new ScheduledThreadPoolExecutor(
+          1, Thread.ofPlatform().name("milena-live").daemon().factory());
+  private final Budget budget;
+  private final List<Order<?>> waiting = new ArrayList<>();
+  private @Nullable Observation observation;
+  private boolean isRoundDue;
+  private int idleRounds;
+
+  Surveyor(HttpNode node) {
+    this.node = node;
+    this.budget = new Budget(node.clock().monotonicNanos());
+    thread.setKeepAliveTime(10, TimeUnit.SECONDS);
+    thread.allowCoreThreadTimeOut(true);
+  }
+
+  /** A view at once. Fails as it does, or with 503 where the budget is spent. */
+  <T> CompletionStage<T> now(Function<Observation, T> view) {
+    Order<T> order = new Order<>(view, new CompletableFuture<>());
+    thread.execute(() -> {
+      if (budget.mayOpen(node.clock().monotonicNanos())) {
+        budget.opened(cpuNanosOf(() -> order.serve(this::recent)));
+        awaitRound(Budget.PAUSE_MIN);
+      } else {
+        order
+            .answer()
+            .completeExceptionally(
+                new HttpFailure(
+                    503,
+                    503,
+                    "views were opened faster than their share of this node's CPU allows: try again"
+                        + " in a moment"));
+      }
+    });
+    return order.answer();
+  }
+
+  /** A view after the next survey. */
+  <T> CompletionStage<T> next(Function<Observation, T> view) {
+    Order<T> order = new Order<>(view, new CompletableFuture<>());
+    thread.execute(() -> {
+      waiting.add(order);
+      awaitRound(Budget.PAUSE_MIN);
+    });
+    return order.answer();
+  }
+
+  private void awaitRound(Duration pause) {
+    if (!isRoundDue) {
+      isRoundDue = true;
+      thread.schedule(this::round, pause.toNanos(), TimeUnit.NANOSECONDS);
+    }
+  }
+
+  private void round() {
+    isRoundDue = false;
+    List<Order<?>> orders = List.copyOf(waiting);
+    waiting.clear();
+    long cpuNanos = orders.isEmpty() ? 0 : cpuNanosOf(() -> serve(orders));
+    Duration pause = budget.moved(orders.size(), cpuNanos, node.clock().monotonicNanos());
+    if (++idleRounds <= IDLE_ROUNDS_MAX) {
+      awaitRound(pause);
+    } else {
+      forget();
+    }
+  }
+
+  private void serve(List<Order<?>> orders) {
+    try {
+      Observation observed = recent();
+      orders.forEach(order -> order.serve(() -> observed));
+    } catch (RuntimeException failure) {
+      orders.forEach(order -> order.answer().completeExceptionally(failure));
+    }
+  }
+
+  private Observation recent() {
+    if (HeapRoom.isScarce()) {
+      forget();
+      throw new HttpFailure(
+          503,
+          503,
+          "this node's heap is nearly full, and records come first: look at another node, or start"
+              + " it with a larger MILENA_HEAP");
+    }
+    idleRounds = 0;
+    if (observation == null) {
+      observation = new Observation(node);
+    } else if (observation.isStale()) {
+      observation.advance();
+    }
+    return observation;
+  }
+
+  private void forget() {
+    if (observation != null) {
+      observation.close();
+      observation = null;
+    }
+  }
+
+  private static long cpuNanosOf(Runnable work) {
+    ThreadMXBean threads = ManagementFactory.getThreadMXBean();
+    long before = threads.getCurrentThreadCpuTime();
+    work.run();
+    return threads.getCurrentThreadCpuTime() - before;
+  }
+}

@@ -1,0 +1,76 @@
+package io.milena.http.live;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.milena.http.Answers;
+import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.TopicImage;
+import io.milena.monitor.NodeReport;
+import io.milena.monitor.Survey;
+import io.milena.monitor.Traffic;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A topic's figures, summed over the partitions whose leaders have told them.
+ *
+ * @param records offsets that can be read: compaction and transactions make them fewer records
+ * @param written offsets that there ever were
+ * @param sizeBytes of one replica of each partition
+ */
+record TopicRow(
+    TopicImage topic,
+    long records,
+    long written,
+    long sizeBytes,
+    @Nullable Double recordsIn,
+    @Nullable Double bytesIn,
+    @Nullable Double bytesOut) {
+
+  static TopicRow of(Survey survey, TopicImage topic, List<Traffic.Use> uses) {
+    List<NodeReport.Partition> told = new ArrayList<>(topic.partitions().size());
+    long records = 0;
+    long written = 0;
+    long sizeBytes = 0;
+    for (int partition = 0; partition < topic.partitions().size(); partition++) {
+      NodeReport.Partition led = survey.partition(topic.name(), partition);
+      if (led != null) {
+        told.add(led);
+        records += led.lag(0);
+        written += led.highWatermark();
+        sizeBytes += led.sizeBytes();
+      }
+    }
+    return new TopicRow(
+        topic,
+        records,
+        written,
+        sizeBytes,
+        survey.recordsIn(told),
+        survey.bytes(uses, true),
+        survey.bytes(uses, false));
+  }
+
+  String name() {
+    return topic.name();
+  }
+
+  int partitions() {
+    return topic.partitions().size();
+  }
+
+  ObjectNode json(MetadataImage image) {
+    return Answers.object()
+        .put("name", name())
+        .put("partitions", partitions())
+        .put(
+            "replication_factor",
+            image.replicaSetOf(topic.partitions().getFirst()).targetReplicas().size())
+        .put("records", records)
+        .put("written", written)
+        .put("size_bytes", sizeBytes)
+        .put("records_in", recordsIn)
+        .put("bytes_in", bytesIn)
+        .put("bytes_out", bytesOut);
+  }
+}

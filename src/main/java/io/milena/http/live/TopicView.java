@@ -1,0 +1,114 @@
+package io.milena.http.live;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.milena.group.GroupStatus;
+import io.milena.http.Answers;
+import io.milena.http.Client;
+import io.milena.http.Exchange;
+import io.milena.http.HttpFailure;
+import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.PartitionImage;
+import io.milena.metadata.image.ReplicaSetImage;
+import io.milena.metadata.image.TopicImage;
+import io.milena.monitor.NodeReport;
+import io.milena.monitor.Survey;
+import io.milena.monitor.Traffic;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.resource.ResourceType;
+
+/**
+ * One topic: its partitions, the groups that read it and, for who may describe the cluster, its
+ * clients.
+ */
+record TopicView(Client client, String name, Paging<PartitionImage> paging) implements View {
+
+  TopicView(Exchange exchange) {
+    this(
+        exchange.client(),
+        exchange.path("topic"),
+        Paging.of(exchange, Comparator.comparingInt(PartitionImage::partition), Map.of()));
+  }
+
+  @Override
+  public ObjectNode of(Observation observation) {
+    client.require(AclOperation.DESCRIBE, ResourceType.TOPIC, name);
+    Survey survey = observation.survey();
+    TopicImage topic = survey.image().topic(name);
+    if (topic == null) {
+      throw HttpFailure.of(Errors.UNKNOWN_TOPIC_OR_PARTITION, "there is no topic " + name);
+    }
+    boolean seesOthers = client.allowsOnCluster(AclOperation.DESCRIBE);
+    List<Traffic.Use> uses =
+        survey.uses().stream().filter(use -> use.user().topic().equals(name)).toList();
+    ObjectNode view = Answers.object();
+    view.set("topic", TopicRow.of(survey, topic, uses).json(survey.image()));
+    view.set(
+        "partitions",
+        paging.page(topic.partitions().stream()).json(each -> partition(survey, each)));
+    view.putArray("groups").addAll(groups(observation));
+    view.putArray("clients").addAll(seesOthers ? clients(survey, uses) : List.of());
+    FindingsView.put(view, observation.findings(topic, seesOthers).stream());
+    return view;
+  }
+
+  /** Where a partition is, and where it is going. */
+  static ObjectNode placement(MetadataImage image, PartitionImage partition) {
+    ReplicaSetImage set = image.replicaSetOf(partition);
+    ObjectNode json =
+        Answers.object().put("partition", partition.partition()).put("leader", set.leader());
+    set.replicas().forEach(json.putArray("replicas")::add);
+    set.isr().forEach(json.putArray("in_sync")::add);
+    set.addingReplicas().forEach(json.putArray("adding")::add);
+    set.removingReplicas().forEach(json.putArray("removing")::add);
+    return json;
+  }
+
+  private ObjectNode partition(Survey survey, PartitionImage partition) {
+    ObjectNode json = placement(survey.image(), partition);
+    NodeReport.Partition led = survey.partition(name, partition.partition());
+    return led == null
+        ? json
+        : json.put("start_offset", led.logStartOffset())
+            .put("end_offset", led.highWatermark())
+            .put("size_bytes", led.sizeBytes())
+            .put("records_in", survey.recordsIn(List.of(led)));
+  }
+
+  private List<ObjectNode> groups(Observation observation) {
+    List<GroupRow> rows =
+        observation
+            .survey()
+            .groups()
+            .filter(group ->
+                group.offsets().containsKey(name)
+                    && client.allows(AclOperation.DESCRIBE, ResourceType.GROUP, group.groupId()))
+            .sorted(Comparator.comparing(GroupStatus::groupId))
+            .limit(LISTED_MAX)
+            .map(group -> GroupRow.of(observation.survey(), group.within(name::equals)))
+            .toList();
+    return rows.stream().map(GroupRow.json(observation, rows)).toList();
+  }
+
+  /** Those seen last, in an order that does not change with each request of theirs. */
+  private static List<ObjectNode> clients(Survey survey, List<Traffic.Use> uses) {
+    return uses.stream()
+        .sorted(Comparator.comparingLong(Traffic.Use::lastMs).reversed())
+        .limit(LISTED_MAX)
+        .sorted(
+            Comparator.comparing((Traffic.Use use) -> use.user().clientId())
+                .thenComparing(use -> use.user().host().getHostAddress()))
+        .map(use ->
+            Answers.object()
+                .put("client_id", use.user().clientId())
+                .put("user", use.user().principal())
+                .put("host", use.user().host().getHostAddress())
+                .put("writes", use.user().writes())
+                .put("bytes", survey.bytes(List.of(use), use.user().writes()))
+                .put("last_ms", use.lastMs()))
+        .toList();
+  }
+}

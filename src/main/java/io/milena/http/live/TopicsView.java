@@ -1,0 +1,69 @@
+package io.milena.http.live;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.milena.http.Answers;
+import io.milena.http.Client;
+import io.milena.http.Exchange;
+import io.milena.monitor.Survey;
+import io.milena.monitor.Traffic;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.resource.ResourceType;
+
+/**
+ * The topics that the client may describe.
+ *
+ * @param withInternal also those whose name begins with an underscore
+ */
+record TopicsView(Client client, boolean withInternal, Paging<TopicRow> paging) implements View {
+
+  private static final Comparator<TopicRow> BY_NAME = Comparator.comparing(TopicRow::name);
+  private static final Map<String, Comparator<TopicRow>> COLUMNS =
+      Map.of(
+          "name", BY_NAME,
+          "partitions", Comparator.comparingInt(TopicRow::partitions),
+          "records", Comparator.comparingLong(TopicRow::records),
+          "size_bytes", Comparator.comparingLong(TopicRow::sizeBytes),
+          "records_in", Paging.by(TopicRow::recordsIn),
+          "bytes_in", Paging.by(TopicRow::bytesIn),
+          "bytes_out", Paging.by(TopicRow::bytesOut));
+
+  TopicsView(Exchange exchange) {
+    this(
+        exchange.client(),
+        exchange.queryFlag("internal", false),
+        Paging.of(exchange, BY_NAME, COLUMNS));
+  }
+
+  @Override
+  public ObjectNode of(Observation observation) {
+    Survey survey = observation.survey();
+    Map<String, List<Traffic.Use>> uses =
+        survey.uses().stream().collect(Collectors.groupingBy(use -> use.user().topic()));
+    Paging.Page<TopicRow> page =
+        paging.page(
+            survey.image().topicsByName().values().stream()
+                .filter(topic -> isWanted(topic.name()))
+                .map(topic ->
+                    TopicRow.of(survey, topic, uses.getOrDefault(topic.name(), List.of()))));
+    Map<String, String> worst = new HashMap<>();
+    observation
+        .partitions()
+        .troubles(page.rows().stream().map(TopicRow::topic).toList())
+        .forEach(trouble -> worst.putIfAbsent(trouble.topic(), trouble.kind().toString()));
+    return Answers.object()
+        .set(
+            "topics",
+            page.json(row -> row.json(survey.image()).put("trouble", worst.get(row.name()))));
+  }
+
+  private boolean isWanted(String topic) {
+    return (withInternal || !topic.startsWith("_"))
+        && paging.matches(topic)
+        && client.allows(AclOperation.DESCRIBE, ResourceType.TOPIC, topic);
+  }
+}

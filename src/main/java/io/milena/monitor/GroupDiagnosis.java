@@ -1,0 +1,222 @@
+package io.milena.monitor;
+
+import io.milena.group.CommittedOffset;
+import io.milena.group.GroupState;
+import io.milena.group.GroupStatus;
+import io.milena.group.GroupStatus.MemberStatus;
+import io.milena.monitor.Backlog.Place;
+import io.milena.monitor.Finding.About;
+import io.milena.monitor.Finding.Severity;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Why a group rebalances or stands still.
+ *
+ * @param standstills since when groups are where they are
+ * @param backlogs what lies before some places; those that cannot be told are left out
+ */
+public record GroupDiagnosis(
+    Survey survey, Standstills standstills, Function<List<Place>, Map<Place, Backlog>> backlogs) {
+
+  /** Members hear of a rebalance by their next heartbeat, which is due within 3 s. */
+  static final long SLOW_REBALANCE_MS = 10_000;
+
+  /** Twice as long as Kafka Streams waits between commits, the slowest of the usual clients. */
+  static final long STANDS_STILL_MS = 60_000;
+
+  /** As many rebalances as a group remembers, within this time, are too many. */
+  static final long RESTLESS_MS = 300_000;
+
+  /** What is the matter with a group, if anything: the one cause that is to be mended first. */
+  public Optional<Finding> of(GroupStatus group) {
+    return slowRebalance(group)
+        .or(() -> restless(group))
+        .or(() -> standsStill(group))
+        .or(() -> overtaken(group))
+        .or(() -> deserted(group));
+  }
+
+  private Optional<Finding> slowRebalance(GroupStatus group) {
+    List<MemberStatus> awaited = group.members().stream().filter(MemberStatus::isAwaited).toList();
+    if (awaited.isEmpty() || survey.atMs() - group.sinceMs() < SLOW_REBALANCE_MS) {
+      return Optional.empty();
+    }
+    return finding(
+        Severity.CRITICAL,
+        group,
+        "waits in a rebalance",
+        "It began as %s, and waits for %s%s to %s."
+            .formatted(
+                group.rebalances().getFirst().what(),
+                awaited.getFirst().name(),
+                andMore(awaited.size()),
+                group.state() == GroupState.PREPARING_REBALANCE
+                    ? "join again"
+                    : "assign the partitions"),
+        "A member does that at its next poll: see what it is busy with, or stop it. After"
+            + " `max.poll.interval.ms` the others go on without it.",
+        group.sinceMs());
+  }
+
+  private Optional<Finding> restless(GroupStatus group) {
+    List<GroupStatus.Cause> causes = group.rebalances();
+    if (group.members().isEmpty()
+        || causes.size() < GroupStatus.REBALANCES_KEPT
+        || survey.atMs() - causes.getLast().atMs() > RESTLESS_MS) {
+      return Optional.empty();
+    }
+    return finding(
+        Severity.WARNING,
+        group,
+        "rebalances again and again",
+        "The last time, %s.".formatted(causes.getFirst().what()),
+        "Where members restart, give each a `group.instance.id`; where they are slow, lower"
+            + " `max.poll.records` or raise `max.poll.interval.ms`.",
+        causes.getLast().atMs());
+  }
+
+  private Optional<Finding> standsStill(GroupStatus group) {
+    long longAgoMs = survey.atMs() - STANDS_STILL_MS;
+    Map<Place, Long> since = standstills.of(group.groupId());
+    if (since.isEmpty() || group.sinceMs() > longAgoMs) {
+      return Optional.empty();
+    }
+    Map<TopicPartition, MemberStatus> readers = group.readers();
+    List<Place> suspects =
+        places(group)
+            .filter(place ->
+                readers.containsKey(place.partition())
+                    && since.getOrDefault(place, Long.MAX_VALUE) <= longAgoMs)
+            .toList();
+    // An offset may be old and the record behind it new: then nobody is late.
+    List<Map.Entry<Place, Backlog>> stuck =
+        backlogs.apply(suspects).entrySet().stream()
+            .filter(each ->
+                each.getValue().oldestMs() != Backlog.NONE
+                    && each.getValue().oldestMs() <= longAgoMs)
+            .sorted(Comparator.comparingLong(each -> each.getValue().oldestMs()))
+            .toList();
+    if (stuck.isEmpty()) {
+      return Optional.empty();
+    }
+    Place place = stuck.getFirst().getKey();
+    NodeReport.Partition led = Objects.requireNonNull(led(place));
+    long sinceMs = Math.max(since.getOrDefault(place, 0L), stuck.getFirst().getValue().oldestMs());
+    String title = "stands still in " + place.partition() + andMore(stuck.size());
+    if (place.committed() >= led.lastStableOffset()) {
+      return finding(
+          Severity.WARNING,
+          group,
+          title,
+          "A transaction that began at offset %d is still open.".formatted(led.lastStableOffset()),
+          "`bin/milena cluster` says whose it is.",
+          sinceMs);
+    }
+    return finding(
+        Severity.WARNING,
+        group,
+        title,
+        "Its member %s lives, but commits nothing beyond offset %d, with %s waiting."
+            .formatted(
+                Objects.requireNonNull(readers.get(place.partition())).name(),
+                place.committed(),
+                Finding.count(led.lag(place.committed()), "record")),
+        "See that member's log, and the record at this offset; to skip it, stop the members and"
+            + " reset the offset.",
+        sinceMs);
+  }
+
+  private Optional<Finding> overtaken(GroupStatus group) {
+    for (Place place : places(group).toList()) {
+      NodeReport.Partition led = led(place);
+      if (led != null && place.committed() < led.logStartOffset()) {
+        return finding(
+            group.readers().containsKey(place.partition()) ? Severity.WARNING : Severity.NOTE,
+            group,
+            "has missed records of " + place.partition(),
+            "It is at offset %d, and all before %d were deleted."
+                .formatted(place.committed(), led.logStartOffset()),
+            "Its members go on as `auto.offset.reset` says. Raise `retention.ms` of the topic, or"
+                + " read faster.",
+            lastCommitMs(group));
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** A group that never has members, as Flink's, goes on all the same while it commits. */
+  private Optional<Finding> deserted(GroupStatus group) {
+    long lastCommitMs = lastCommitMs(group);
+    long lag = survey.lag(group);
+    boolean mayGoOn =
+        lastCommitMs > group.sinceMs() && survey.atMs() - lastCommitMs < STANDS_STILL_MS;
+    if (!group.members().isEmpty() || lag == 0 || mayGoOn) {
+      return Optional.empty();
+    }
+    return finding(
+        Severity.NOTE,
+        group,
+        "has no members",
+        "Nobody reads its "
+            + Finding.count(lag, "waiting record")
+            + (group.rebalances().isEmpty()
+                ? "."
+                : ": " + group.rebalances().getFirst().what() + "."),
+        "Start its consumers, or delete the group if it is no longer needed.",
+        Math.max(group.sinceMs(), lastCommitMs));
+  }
+
+  /** Where a group is, in each partition for which it has committed. */
+  public static Stream<Place> places(GroupStatus group) {
+    List<Place> places = new ArrayList<>();
+    group
+        .offsets()
+        .forEach((topic, offsets) ->
+            offsets.forEach((partition, committed) ->
+                places.add(new Place(new TopicPartition(topic, partition), committed.offset()))));
+    return places.stream();
+  }
+
+  private NodeReport.@Nullable Partition led(Place place) {
+    return survey.partition(place.partition().topic(), place.partition().partition());
+  }
+
+  private static long lastCommitMs(GroupStatus group) {
+    return group.offsets().values().stream()
+        .flatMap(each -> each.values().stream())
+        .mapToLong(CommittedOffset::commitTimestampMs)
+        .max()
+        .orElse(group.sinceMs());
+  }
+
+  private static String andMore(int all) {
+    return all > 1 ? " and " + (all - 1) + " more" : "";
+  }
+
+  private static Optional<Finding> finding(
+      Severity severity,
+      GroupStatus group,
+      String title,
+      String cause,
+      String remedy,
+      long sinceMs) {
+    return Optional.of(
+        new Finding(
+            severity,
+            About.GROUP,
+            List.of(group.groupId()),
+            "Group " + group.groupId() + " " + title,
+            cause,
+            remedy,
+            sinceMs));
+  }
+}

@@ -1,0 +1,189 @@
+package io.milena.monitor;
+
+import io.milena.common.BytesReader;
+import io.milena.common.BytesWriter;
+import io.milena.group.CommittedOffset;
+import io.milena.group.GroupState;
+import io.milena.group.GroupStatus;
+import io.milena.group.GroupStatus.MemberStatus;
+import io.milena.monitor.NodeReport.Disk;
+import io.milena.monitor.NodeReport.Machine;
+import io.milena.monitor.NodeReport.Partition;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.TreeMap;
+import org.apache.kafka.common.Uuid;
+
+/**
+ * A {@link NodeReport} as the answer to NODE_REPORT, version 0: the components of each record in
+ * their order, as {@link BytesWriter} writes them. Of a committed offset only the offset and its
+ * time are told.
+ */
+public final class NodeReportCodec {
+
+  private NodeReportCodec() {}
+
+  public static byte[] encode(NodeReport report) {
+    BytesWriter out = new BytesWriter();
+    Machine machine = report.machine();
+    numbers(
+        out,
+        machine.startedMs(),
+        machine.cores(),
+        machine.heapBytes(),
+        machine.heapMaxBytes(),
+        machine.connections());
+    out.bool(machine.isWithoutSpace());
+    write(out, report.now());
+    out.list(report.history(), sample -> write(out, sample));
+    out.list(
+        report.disks(),
+        disk -> {
+          out.string(disk.path());
+          out.bool(disk.hasFailed());
+          numbers(out, disk.totalBytes(), disk.usableBytes());
+        });
+    out.list(
+        report.partitions(),
+        led -> {
+          out.string(led.topic());
+          numbers(
+              out,
+              led.partition(),
+              led.logStartOffset(),
+              led.lastStableOffset(),
+              led.highWatermark(),
+              led.logEndOffset(),
+              led.sizeBytes());
+        });
+    out.list(report.uses(), use -> write(out, use));
+    out.list(report.groups(), group -> write(out, group));
+    out.bool(report.isLoadingGroups());
+    return out.toByteArray();
+  }
+
+  private static void write(BytesWriter out, Sample sample) {
+    numbers(
+        out,
+        sample.atMs(),
+        sample.cpuMs(),
+        sample.recordsIn(),
+        sample.bytesIn(),
+        sample.bytesOut(),
+        sample.logBytes());
+  }
+
+  private static void write(BytesWriter out, Traffic.Use use) {
+    out.string(use.user().topic());
+    out.bool(use.user().writes());
+    out.string(use.user().clientId());
+    out.string(use.user().principal());
+    out.bytes(use.user().host().getAddress());
+    numbers(out, use.bytes(), use.lastMs());
+  }
+
+  private static void write(BytesWriter out, GroupStatus group) {
+    out.string(group.groupId());
+    out.string(group.protocolType());
+    out.string(group.state().name());
+    out.number(group.sinceMs());
+    out.list(
+        group.members(),
+        member -> {
+          out.string(member.memberId());
+          out.string(member.clientId());
+          out.string(member.clientHost());
+          out.bool(member.isAwaited());
+          out.bytes(member.assignment());
+        });
+    out.list(
+        group.rebalances(),
+        cause -> {
+          out.number(cause.atMs());
+          out.string(cause.what());
+        });
+    out.list(
+        group.offsets().entrySet(),
+        topic -> {
+          out.string(topic.getKey());
+          out.list(
+              topic.getValue().entrySet(),
+              each ->
+                  numbers(
+                      out,
+                      each.getKey(),
+                      each.getValue().offset(),
+                      each.getValue().commitTimestampMs()));
+        });
+  }
+
+  private static void numbers(BytesWriter out, long... numbers) {
+    for (long number : numbers) {
+      out.number(number);
+    }
+  }
+
+  /**
+   * @throws io.milena.common.UnreadableBytesException where the bytes are something else
+   */
+  public static NodeReport decode(byte[] bytes) {
+    BytesReader in = new BytesReader(bytes, "the report of a node");
+    return in.whole(() ->
+        new NodeReport(
+            new Machine(in.number(), in.int32(), in.number(), in.number(), in.number(), in.bool()),
+            sample(in),
+            in.list(() -> sample(in)),
+            in.list(() -> new Disk(in.string(), in.bool(), in.number(), in.number())),
+            in.list(() -> partition(in)),
+            in.list(() -> new Traffic.Use(user(in), in.number(), in.number())),
+            in.list(() -> group(in)),
+            in.bool()));
+  }
+
+  private static Sample sample(BytesReader in) {
+    return new Sample(in.number(), in.number(), in.number(), in.number(), in.number(), in.number());
+  }
+
+  private static Partition partition(BytesReader in) {
+    return new Partition(
+        in.string(), in.int32(), in.number(), in.number(), in.number(), in.number(), in.number());
+  }
+
+  private static Traffic.User user(BytesReader in) {
+    try {
+      return new Traffic.User(
+          in.string(), in.bool(), in.string(), in.string(), InetAddress.getByAddress(in.bytes()));
+    } catch (UnknownHostException _) {
+      throw in.damaged("has an address of neither 4 nor 16 bytes");
+    }
+  }
+
+  private static GroupStatus group(BytesReader in) {
+    return new GroupStatus(
+        in.string(),
+        in.string(),
+        GroupState.valueOf(in.string()),
+        in.number(),
+        in.list(
+            () -> new MemberStatus(in.string(), in.string(), in.string(), in.bool(), in.bytes())),
+        in.list(() -> new GroupStatus.Cause(in.number(), in.string())),
+        offsets(in));
+  }
+
+  private static Map<String, Map<Integer, CommittedOffset>> offsets(BytesReader in) {
+    Map<String, Map<Integer, CommittedOffset>> offsets = new TreeMap<>();
+    for (int topics = in.count(); topics > 0; topics--) {
+      Map<Integer, CommittedOffset> ofTopic = new TreeMap<>();
+      offsets.put(in.string(), ofTopic);
+      for (int partitions = in.count(); partitions > 0; partitions--) {
+        ofTopic.put(
+            in.int32(),
+            new CommittedOffset(
+                in.number(), -1, "", in.number(), OptionalLong.empty(), Uuid.ZERO_UUID));
+      }
+    }
+    return offsets;
+  }
+}

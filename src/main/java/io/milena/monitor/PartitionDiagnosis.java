@@ -1,0 +1,159 @@
+package io.milena.monitor;
+
+import io.milena.cluster.Hindrance;
+import io.milena.cluster.NodeState;
+import io.milena.cluster.PartitionState;
+import io.milena.cluster.Trouble;
+import io.milena.metadata.config.EffectiveConfigs;
+import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.PartitionImage;
+import io.milena.metadata.image.ReplicaSetImage;
+import io.milena.metadata.image.TopicImage;
+import io.milena.monitor.Finding.About;
+import io.milena.monitor.Finding.Severity;
+import io.milena.transaction.LongTransaction;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.TopicConfig;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Why partitions do not advance, or are not safe.
+ *
+ * @param staticConfig of the node that asks, for what no topic sets
+ * @param hindrances what the nodes themselves say of their replicas
+ */
+public record PartitionDiagnosis(
+    MetadataImage image, Map<String, String> staticConfig, List<Hindrance> hindrances) {
+
+  /** What is wrong with these topics, the worst first. */
+  public List<Trouble> troubles(Collection<TopicImage> topics) {
+    if (hindrances.isEmpty()
+        && image.replicaSets().values().stream().allMatch(PartitionDiagnosis::isWhole)) {
+      return List.of();
+    }
+    Set<String> hindered = hindrances.stream().map(Hindrance::topic).collect(Collectors.toSet());
+    List<PartitionState> suspects = new ArrayList<>();
+    Map<String, Integer> minInSync = new HashMap<>();
+    for (TopicImage topic : topics) {
+      for (PartitionImage partition : topic.partitions()) {
+        ReplicaSetImage set = image.replicaSetOf(partition);
+        if (!isWhole(set) || hindered.contains(topic.name())) {
+          suspects.add(
+              new PartitionState(
+                  topic.name(),
+                  partition.partition(),
+                  set.leader(),
+                  set.replicas(),
+                  set.isr(),
+                  set.elr()));
+          minInSync.computeIfAbsent(topic.name(), this::minInSync);
+        }
+      }
+    }
+    suspects.sort(Comparator.comparing(PartitionState::topic));
+    Map<Integer, NodeState> nodes = new HashMap<>();
+    image
+        .nodes()
+        .forEach((id, node) -> nodes.put(id, node.fenced() ? NodeState.FENCED : NodeState.LIVE));
+    return Trouble.find(suspects, nodes, minInSync, hindrances);
+  }
+
+  private static boolean isWhole(ReplicaSetImage set) {
+    return set.leader() != ReplicaSetImage.NO_LEADER && set.isr().size() == set.replicas().size();
+  }
+
+  private int minInSync(String topic) {
+    String value =
+        EffectiveConfigs.effectiveTopicValue(
+            image, staticConfig, topic, TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG);
+    return value == null ? 1 : Integer.parseInt(value);
+  }
+
+  /** The same in words. What has one cause is one finding, however many topics suffer from it. */
+  public List<Finding> findings(Collection<TopicImage> topics, ChangeTimes times) {
+    return troubles(topics).stream()
+        .collect(Collectors.groupingBy(Trouble::reason, LinkedHashMap::new, Collectors.toList()))
+        .values()
+        .stream()
+        .map(alike -> finding(alike, times))
+        .toList();
+  }
+
+  private Finding finding(List<Trouble> alike, ChangeTimes times) {
+    Trouble first = alike.getFirst();
+    List<String> topics = alike.stream().map(Trouble::topic).distinct().toList();
+    List<Integer> partitions =
+        alike.stream().flatMap(each -> each.partitions().stream()).sorted().toList();
+    String which =
+        topics.size() > 1
+            ? Finding.count(partitions.size(), "partition")
+                + " of "
+                + Finding.count(topics.size(), "topic")
+            : "%s %s of %s"
+                .formatted(
+                    partitions.size() == 1 ? "Partition" : "Partitions",
+                    Trouble.ranges(partitions),
+                    first.topic());
+    String what =
+        switch (first.kind()) {
+          case NO_LEADER -> "no leader";
+          case DISK_FULL -> "the disk is full";
+          case BELOW_MIN_IN_SYNC -> "too few replicas in sync";
+          case HELD_BACK -> "held back by a replica";
+          case UNDER_REPLICATED -> "a replica is missing";
+        };
+    String remedy =
+        switch (first.kind()) {
+          case NO_LEADER, DISK_FULL -> "";
+          case BELOW_MIN_IN_SYNC ->
+              "Bring the missing nodes back, or lower `min.insync.replicas` and risk more.";
+          case HELD_BACK -> "Look at that node's disk, network and log.";
+          case UNDER_REPLICATED ->
+              "A node that runs catches up by itself; start one that does not.";
+        };
+    return new Finding(
+        first.kind() == Trouble.Kind.UNDER_REPLICATED ? Severity.WARNING : Severity.CRITICAL,
+        About.TOPIC,
+        topics,
+        which + ": " + what,
+        Finding.sentence(first.reason()),
+        remedy,
+        sinceMs(first, times));
+  }
+
+  private @Nullable Long sinceMs(Trouble trouble, ChangeTimes times) {
+    TopicImage topic = Objects.requireNonNull(image.topic(trouble.topic()));
+    return switch (trouble.kind()) {
+      case DISK_FULL, HELD_BACK -> null; // The metadata knows nothing of these.
+      case NO_LEADER, BELOW_MIN_IN_SYNC, UNDER_REPLICATED ->
+          times
+              .byReplicaSet()
+              .get(topic.partitions().get(trouble.state().partition()).replicaSetId());
+    };
+  }
+
+  /** Of a transaction that readers wait for. */
+  public static Finding finding(LongTransaction transaction) {
+    return new Finding(
+        transaction.isHanging() ? Severity.CRITICAL : Severity.WARNING,
+        About.TOPIC,
+        transaction.partitions().stream().map(TopicPartition::topic).distinct().toList(),
+        "Readers wait for an open transaction",
+        Finding.sentence(transaction.reason()),
+        transaction.isHanging()
+            ? ""
+            : "See why that producer does not commit; starting it anew aborts the transaction at"
+                + " once.",
+        transaction.sinceMs());
+  }
+}

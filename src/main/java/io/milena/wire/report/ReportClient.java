@@ -1,0 +1,174 @@
+package io.milena.wire.report;
+
+import io.milena.metadata.command.MetadataService;
+import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.NodeImage;
+import io.milena.metadata.image.ReplicaSetImage;
+import io.milena.metadata.image.TopicImage;
+import io.milena.monitor.Backlog;
+import io.milena.monitor.Backlog.Place;
+import io.milena.monitor.NodeReport;
+import io.milena.monitor.NodeReportCodec;
+import io.milena.wire.PrivateClient;
+import io.milena.wire.handler.PrivateApi;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.utils.Utils;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Asks all nodes that serve at once, and waits for them. It keeps its connections, as a TLS
+ * handshake costs more than most answers. Who does not answer within {@value #TIMEOUT_MS} ms is
+ * left out. For one thread at a time.
+ */
+public final class ReportClient implements AutoCloseable {
+
+  private static final Logger LOG = LoggerFactory.getLogger(ReportClient.class);
+
+  private static final int TIMEOUT_MS = 2_000;
+
+  /** Of one request: some thousand batches are looked at for it. */
+  private static final int PLACES_MAX = 5_000;
+
+  private interface Question<A> {
+    A ask(int node, Socket connection) throws IOException;
+  }
+
+  private final int nodeId;
+  private final MetadataService metadata;
+  private final PrivateClient client;
+  private final Supplier<NodeReport> ownReport;
+  private final BacklogReader ownBacklogs;
+  private final Map<Integer, Socket> connections = new ConcurrentHashMap<>();
+
+  /** Not asked for backlogs again before they have reported: each try may take the whole time. */
+  private final Set<Integer> silent = ConcurrentHashMap.newKeySet();
+
+  ReportClient(
+      int nodeId,
+      MetadataService metadata,
+      PrivateClient client,
+      Supplier<NodeReport> ownReport,
+      BacklogReader ownBacklogs) {
+    this.nodeId = nodeId;
+    this.metadata = metadata;
+    this.client = client;
+    this.ownReport = ownReport;
+    this.ownBacklogs = ownBacklogs;
+  }
+
+  /** By node id. */
+  public Map<Integer, NodeReport> reports() {
+    silent.clear();
+    Map<Integer, NodeReport> reports = new HashMap<>();
+    reports.put(nodeId, ownReport.get());
+    askOthers(
+            metadata.image().nodes().keySet(),
+            (_, connection) ->
+                PrivateClient.ask(
+                    connection,
+                    PrivateApi.NODE_REPORT,
+                    NodeReporter.VERSION,
+                    ByteBuffer.allocate(0),
+                    TIMEOUT_MS))
+        .forEach(
+            (node, answer) -> reports.put(node, NodeReportCodec.decode(Utils.toArray(answer))));
+    return reports;
+  }
+
+  /** As the leaders tell them; nothing of partitions that have none. */
+  public Map<Place, Backlog> backlogs(Collection<Place> places) {
+    MetadataImage image = metadata.image();
+    Map<Integer, List<Place>> byLeader =
+        places.stream().collect(Collectors.groupingBy(place -> leader(image, place.partition())));
+    Map<Place, Backlog> all = ownBacklogs.read(byLeader.getOrDefault(nodeId, List.of()));
+    askOthers(
+            byLeader.keySet(),
+            (node, connection) -> backlogs(connection, byLeader.getOrDefault(node, List.of())))
+        .values()
+        .forEach(all::putAll);
+    return all;
+  }
+
+  private static Map<Place, Backlog> backlogs(Socket connection, List<Place> places)
+      throws IOException {
+    Map<Place, Backlog> told = HashMap.newHashMap(places.size());
+    for (int from = 0; from < places.size(); from += PLACES_MAX) {
+      List<Place> some = places.subList(from, Math.min(places.size(), from + PLACES_MAX));
+      told.putAll(
+          BacklogFrames.backlogs(
+              some,
+              PrivateClient.ask(
+                  connection,
+                  PrivateApi.BACKLOGS,
+                  BacklogApi.VERSION,
+                  BacklogFrames.request(some),
+                  TIMEOUT_MS)));
+    }
+    return told;
+  }
+
+  private static int leader(MetadataImage image, TopicPartition partition) {
+    TopicImage topic = image.topic(partition.topic());
+    return topic == null || !topic.has(partition.partition())
+        ? ReplicaSetImage.NO_LEADER
+        : image.replicaSetOf(topic.partitions().get(partition.partition())).leader();
+  }
+
+  private <A> Map<Integer, A> askOthers(Set<Integer> nodes, Question<A> question) {
+    Map<Integer, A> answers = new ConcurrentHashMap<>();
+    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      for (int id : nodes) {
+        NodeImage node = metadata.image().nodes().get(id);
+        if (node == null || node.fenced()) {
+          disconnect(id);
+        } else if (id != nodeId && !silent.contains(id)) {
+          threads.execute(() -> {
+            try {
+              answers.put(id, question.ask(id, connection(node)));
+            } catch (IOException failure) {
+              LOG.debug("node {} does not report: {}", id, failure.toString());
+              silent.add(id);
+              disconnect(id);
+            }
+          });
+        }
+      }
+    }
+    return answers;
+  }
+
+  private Socket connection(NodeImage node) throws IOException {
+    Socket connection = connections.get(node.id());
+    if (connection == null) {
+      NodeImage.Endpoint endpoint = node.endpointForNodes();
+      connection =
+          client.connect(new InetSocketAddress(endpoint.host(), endpoint.port()), TIMEOUT_MS);
+      connections.put(node.id(), connection);
+    }
+    return connection;
+  }
+
+  private void disconnect(int node) {
+    Utils.closeQuietly(connections.remove(node), "the connection to a node");
+  }
+
+  @Override
+  public void close() {
+    connections.keySet().forEach(this::disconnect);
+  }
+}

@@ -1,0 +1,358 @@
+package io.milena.console;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.milena.node.Await;
+import io.milena.node.TestNode;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.utils.Utils;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Every page, at one of three nodes: it moves by itself, and what it offers to do is done. */
+@Timeout(240)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+class ConsoleIT {
+
+  private static final int LATE = Order.DEFAULT + 1;
+
+  @TempDir static Path directory;
+  private static final List<TestNode> nodes = new ArrayList<>();
+  private static Admin admin;
+  private static KafkaProducer<String, String> producer;
+  private static Visitor visitor;
+
+  @BeforeAll
+  static void start() throws Exception {
+    nodes.clear();
+    nodes.add(TestNode.start(directory.resolve("1"), Map.of("milena.http", "127.0.0.1:0")));
+    admin = nodes.getFirst().admin();
+    producer = nodes.getFirst().producer(Map.of("client.id", "checkout"));
+    visitor = new Visitor(directory, nodes.getFirst().http());
+    for (String other : List.of("2", "3")) {
+      nodes.add(
+          TestNode.start(
+              directory.resolve(other),
+              Map.of("milena.cluster.join", nodes.getFirst().bootstrap())));
+    }
+    Await.until(() -> admin.describeCluster().nodes().get().size() == 3, "three nodes are there");
+  }
+
+  @AfterAll
+  static void stop() {
+    Stream.of(visitor, producer, admin).forEach(each -> Utils.closeQuietly(each, "a client"));
+    nodes.reversed().forEach(TestNode::close);
+  }
+
+  @AfterEach
+  void nothingWasLogged() {
+    assertThat(visitor.takeErrors()).isEmpty();
+  }
+
+  /** With three partitions, each led by another node. */
+  private static void create(String topic) throws Exception {
+    admin
+        .createTopics(
+            List.of(
+                new NewTopic(
+                    topic, Map.of(0, List.of(1, 2, 3), 1, List.of(2, 3, 1), 2, List.of(3, 1, 2)))))
+        .all()
+        .get();
+    Await.until(() -> nodes.stream().allMatch(each -> each.knows(topic)), "all know " + topic);
+  }
+
+  private static void orders(String topic, int from, int to) {
+    for (int id = from; id < to; id++) {
+      String order =
+          "{\"id\":%d,\"customer\":{\"id\":%d,\"city\":\"%s\"},\"amount\":%d.50}"
+              .formatted(
+                  id,
+                  id % 40,
+                  List.of("Praha", "Łódź", "São Paulo", "Malmö").get(id % 4),
+                  id * 37 % 400);
+      producer.send(new ProducerRecord<>(topic, id % 3, "order-" + id, order));
+    }
+    producer.flush();
+  }
+
+  private static ConsumerRecord<String, String> read(String topic, int partition, long offset) {
+    try (KafkaConsumer<String, String> consumer =
+        nodes.getFirst().consumer(Map.of("fetch.max.wait.ms", "10"))) {
+      consumer.assign(List.of(new TopicPartition(topic, partition)));
+      consumer.seek(new TopicPartition(topic, partition), offset);
+      return consumer.poll(Duration.ofMinutes(1)).iterator().next();
+    }
+  }
+
+  private static String setting(ConfigResource.Type type, String of, String name) throws Exception {
+    ConfigResource resource = new ConfigResource(type, of);
+    return admin.describeConfigs(List.of(resource)).all().get().get(resource).get(name).value();
+  }
+
+  @Test
+  @Order(1)
+  void theFirstPageIsSmall() throws Exception {
+    visitor.open("/", "3 nodes", "Node 3 live");
+    int sizeBytes =
+        visitor
+            .evaluate(
+                "performance.getEntries().filter(each => each.encodedBodySize &&"
+                    + " !/uPlot/.test(each.name)).reduce((sum, each) => sum + each.encodedBodySize,"
+                    + " 0)")
+            .asInt();
+    assertThat(sizeBytes).isBetween(10_000, 40_000);
+  }
+
+  @Test
+  void aTopicIsMadeWatchedSetAndDeleted() throws Exception {
+    visitor.open("/topics");
+    visitor.press("New topic");
+    visitor.type("Name", "returns");
+    visitor.type("Partitions", "3");
+    visitor.enter();
+    visitor.sees("Records 0 in 3 partitions");
+    orders("returns", 0, 7);
+    visitor.sees("Records 7 in 3 partitions", "checkout writes 127.0.0.1");
+    visitor.inspect("topic");
+
+    visitor.press("Settings");
+    visitor.type("Filter settings", "retention.");
+    visitor.sees("604800000 7 days", "the maximum time we will retain a log");
+    visitor.seesNo("compression.type");
+    visitor.press("Change retention.ms");
+    visitor.type("New value", "soon");
+    visitor.enter();
+    visitor.sees("Invalid value soon");
+    assertThat(visitor.takeErrors()).singleElement().asString().contains("400");
+    visitor.type("New value", "7200000");
+    visitor.enter();
+    visitor.sees("retention.ms set for this topic", "7200000 2 h");
+    Await.until(
+        () -> setting(ConfigResource.Type.TOPIC, "returns", "retention.ms").equals("7200000"),
+        "it is set");
+    visitor.inspect("settings");
+
+    visitor.open("/topics", "returns 3 1 7 ");
+    visitor.whileAway(() -> producer.send(new ProducerRecord<>("returns", "one more")).get());
+    visitor.sees("returns 3 1 8 ");
+    visitor.inspect("topics");
+
+    visitor.press("returns");
+    visitor.press("Delete");
+    visitor.type("Type its name to confirm", "return");
+    visitor.enter();
+    visitor.sees("nothing was deleted");
+    visitor.type("Type its name to confirm", "returns");
+    visitor.enter();
+    visitor.sees("Deleted topic returns", "Internal topics");
+    Await.until(() -> !admin.listTopics().names().get().contains("returns"), "it is gone");
+  }
+
+  @Test
+  void recordsComeByThemselvesAndAreReadBackSearchedAndSaved() throws Exception {
+    create("orders");
+    orders("orders", 0, 80);
+    visitor.open("/topics/orders/records", "50 records shown, searched 50 of 80");
+    orders("orders", 80, 81);
+    visitor.sees("order-80", "51 records shown, searched 51 of 81");
+    visitor.press("Pause");
+    orders("orders", 81, 82);
+    visitor.press("Older records");
+    visitor.sees("81 records shown, searched all 81", "order-0 ");
+    assertThat(visitor.text()).doesNotContain("order-81");
+    visitor.press("Resume");
+    visitor.sees("order-81", "searched all 82");
+
+    visitor.open(
+        "/topics/orders/records?partition=1&from=26", "oldest first 1 record shown", "order-79");
+    visitor.open("/topics/orders/records?text=praha", "21 records shown, searched all 82");
+    visitor.type("JSON field", "customer.id=0");
+    visitor.enter();
+    visitor.sees("3 records shown, searched all 82");
+    visitor.press("Download");
+    assertThat(visitor.downloaded("orders.ndjson"))
+        .hasSize(3)
+        .allMatch(line -> line.matches(".*\"order-[48]?0\".*"));
+    visitor.press("order-40");
+    visitor.sees("\"amount\": 280.50");
+    visitor.inspect("records");
+  }
+
+  @Test
+  void aRecordIsWrittenAndShownAsItIs() throws Exception {
+    String value = "{\"n\":9223372036854775807,\"s\":\"<img src=x>a\u202eb\"}";
+    create("customers");
+    visitor.open("/topics/customers/records", "No records here yet");
+    visitor.press("Produce");
+    visitor.type("Key", "zoë");
+    visitor.type("Value", value);
+    visitor.type("Partition", "2");
+    visitor.type("Headers", "trace=a=b");
+    visitor.inspect("produce");
+    visitor.press("Produce");
+    visitor.press("zoë");
+    visitor.sees("\"n\": 9223372036854775807", "<img src=x>aU+202Eb", "trace a=b");
+    visitor.press("Produce again");
+    visitor.press("Produce again");
+    visitor.sees("Written to partition 2 at offset 1");
+    assertThat(read("customers", 2, 1).value()).isEqualTo(value);
+    visitor.press("Tombstone");
+    visitor.press("Write tombstone");
+    assertThat(read("customers", 2, 2))
+        .extracting(ConsumerRecord::key, ConsumerRecord::value)
+        .containsExactly("zoë", null);
+  }
+
+  @Test
+  void deadLettersGoBackAfterAPreview() throws Exception {
+    create("mails");
+    create("mails-errors");
+    ProducerRecord<String, String> letter = new ProducerRecord<>("mails-errors", "dear all");
+    Map.of("topic", "mails", "partition", "1", "offset", "0", "exception.message", "no such street")
+        .forEach(
+            (name, value) -> letter.headers().add("__connect.errors." + name, Utils.utf8(value)));
+    producer.send(letter).get();
+    visitor.open("/topics/mails-errors/records");
+    visitor.press("Send 1 back");
+    visitor.press("Preview");
+    visitor.sees("mails-1 no such street");
+    producer.send(new ProducerRecord<>("mails", 1, null, "before it")).get();
+    visitor.press("Send back");
+    assertThat(read("mails", 1, 1).value()).isEqualTo("dear all");
+  }
+
+  @Test
+  void aGroupsLagMovesAndIsResetAfterAPreview() throws Exception {
+    create("invoices");
+    orders("invoices", 0, 30);
+    try (KafkaConsumer<String, String> consumer =
+        nodes.getFirst().consumer(Map.of("group.id", "billing/eu", "client.id", "billing-1"))) {
+      consumer.subscribe(List.of("invoices"));
+      for (int count = 0; count < 30; ) {
+        count += consumer.poll(Duration.ofMillis(100)).count();
+      }
+      consumer.commitSync();
+      visitor.open("/groups", "billing/eu Stable invoices 1 0 0 s");
+      producer
+          .send(
+              new ProducerRecord<>(
+                  "invoices",
+                  2,
+                  System.currentTimeMillis() - Duration.ofHours(30).toMillis(),
+                  null,
+                  "old"))
+          .get();
+      visitor.sees("invoices 1 1 30 h");
+      visitor.inspect("groups");
+      visitor.press("billing/eu");
+      visitor.sees("billing-1 127.0.0.1 invoices 0-2", "billing-1 at 127.0.0.1 joined");
+      orders("invoices", 30, 41);
+      visitor.sees("Lag 12 records");
+    }
+    visitor.sees("has no members", "billing-1 at 127.0.0.1 left (the consumer is being closed)");
+    visitor.inspect("group");
+    visitor.press("Reset offsets");
+    visitor.press("Preview");
+    visitor.sees("invoices-0 10 0 reads 10 again");
+    assertThat(
+            admin
+                .listConsumerGroupOffsets("billing/eu")
+                .partitionsToOffsetAndMetadata()
+                .get()
+                .values())
+        .allMatch(each -> each.offset() == 10);
+    visitor.press("Reset offsets");
+    visitor.sees("Lag 42 records");
+  }
+
+  @Test
+  void aSchemaIsRegisteredAndRecordsAreWrittenAndReadByIt() throws Exception {
+    String schema =
+        "{\"type\":\"record\",\"name\":\"Payment\",\"fields\":[{\"name\":\"cents\",\"type\":\"long\"}]}";
+    create("payments");
+    visitor.open("/schemas", "No schemas yet");
+    visitor.press("New schema");
+    visitor.type("Subject", "payments-value");
+    visitor.type("Schema", schema);
+    visitor.press("Register");
+    visitor.sees("Version 1", "\"name\": \"cents\"", "Compatibility Backward");
+    visitor.press("Compatibility");
+    visitor.choose("A new version must be compatible", 'n');
+    visitor.press("Save");
+    visitor.sees("Compatibility None");
+    visitor.inspect("schema");
+    visitor.open("/schemas", "payments-value Avro 1 1");
+    visitor.inspect("schemas");
+
+    visitor.open("/topics/payments/records");
+    producer.send(new ProducerRecord<>("payments", "\0\0\0\0\1\2")).get();
+    visitor.sees("{\"cents\":1}");
+  }
+
+  @Test
+  void leadersAndReplicasAreMovedAndNodesAreSet() throws Exception {
+    create("shipments");
+    visitor.open("/topics/shipments", "0 Node 1 1 2 3 ");
+    visitor.press("Move");
+    visitor.type("Nodes, the leader first", "2, 1");
+    visitor.enter();
+    visitor.sees("0 Node 2 2 1 0 ");
+    visitor.open("/cluster", "voter");
+    visitor.inspect("cluster");
+    visitor.press("Elect preferred leaders");
+    visitor.press("Elect");
+    visitor.sees("Moved ");
+    visitor.open("/cluster/2?filter=log.retention.");
+    visitor.press("Change log.retention.bytes");
+    visitor.type("New value", "5000000000");
+    visitor.enter();
+    visitor.sees("set for this node", "5 GB");
+    assertThat(setting(ConfigResource.Type.BROKER, "2", "log.retention.bytes"))
+        .isEqualTo("5000000000");
+    visitor.inspect("node");
+  }
+
+  @Test
+  @Order(LATE)
+  void theOverviewMovesAndWhatALostNodeStopsIsExplained() throws Exception {
+    admin.createTopics(List.of(new NewTopic("audit", Map.of(0, List.of(3))))).all().get();
+    create("clicks");
+    visitor.open("/", "Node 3 live");
+    visitor.seesNo("Measuring");
+    Await.until(
+        () -> {
+          orders("clicks", 0, 300);
+          return visitor.text().matches(".*Bytes in [\\d.]+ [kM]B/s.*");
+        },
+        "the rate shows");
+    visitor.inspect("overview");
+    visitor.press("Why");
+    nodes.removeLast().close();
+    visitor.sees(
+        "Node 3 does not serve",
+        "Partition 0 of audit: no leader",
+        "only node 3 has all records",
+        "a replica is missing");
+    visitor.inspect("why");
+  }
+}

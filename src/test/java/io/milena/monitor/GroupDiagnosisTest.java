@@ -1,0 +1,100 @@
+package io.milena.monitor;
+
+import static io.milena.monitor.Reports.group;
+import static io.milena.monitor.Reports.orders;
+import static io.milena.monitor.Reports.survey;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.milena.group.GroupState;
+import io.milena.group.GroupStatus;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+
+class GroupDiagnosisTest {
+
+  private Standstills standstills = Standstills.NONE;
+  private NodeReport.Partition led = orders(0, 1_214, 1_214);
+  private long oldestMs = 0;
+
+  private String at(long atMs, GroupStatus group) {
+    Survey survey = survey(null, atMs, led, group);
+    standstills = standstills.next(survey);
+    return new GroupDiagnosis(
+            survey,
+            standstills,
+            places ->
+                places.stream()
+                    .collect(Collectors.toMap(place -> place, _ -> new Backlog(1, oldestMs))))
+        .of(group)
+        .map(found ->
+            found.severity()
+                + " "
+                + found.title()
+                + " since "
+                + found.sinceMs()
+                + ": "
+                + found.cause())
+        .orElse("");
+  }
+
+  @Test
+  void aRebalanceThatTakesLongNamesWhomItWaitsFor() {
+    GroupStatus group = group(GroupState.PREPARING_REBALANCE, 1, 10, 0);
+    assertThat(at(9_999, group)).isEmpty();
+    assertThat(at(10_000, group))
+        .isEqualTo(
+            "CRITICAL Group billing waits in a rebalance since 0: It began as somebody left, and"
+                + " waits for billing-1 at 10.0.0.7 to join again.");
+  }
+
+  @Test
+  void manyRebalancesAreNewsForAWhile() {
+    assertThat(at(1_000, group(GroupState.STABLE, 4, 1_214, 0))).isEmpty();
+    assertThat(at(1_000, group(GroupState.STABLE, 5, 1_214, 0)))
+        .contains("again and again", "somebody left");
+    assertThat(at(300_001, group(GroupState.STABLE, 5, 1_214, 0))).isEmpty();
+  }
+
+  @Test
+  void whoCommitsTheSameOffsetAgainAndAgainStandsStill() {
+    assertThat(at(70_000, group(GroupState.STABLE, 1, 10, 70_000))).isEmpty();
+    assertThat(at(130_000, group(GroupState.STABLE, 1, 10, 130_000)))
+        .contains(
+            "stands still in orders-0 since 70000",
+            "billing-1 at 10.0.0.7",
+            "offset 10, with 1,204 records");
+    assertThat(at(131_000, group(GroupState.STABLE, 1, 11, 131_000))).isEmpty();
+  }
+
+  @Test
+  void nobodyIsLateForARecordThatHasJustComeOrForAMarker() {
+    oldestMs = 99_000;
+    assertThat(at(100_000, group(GroupState.STABLE, 1, 10, 0))).isEmpty();
+    oldestMs = Backlog.NONE;
+    assertThat(at(100_000, group(GroupState.STABLE, 1, 10, 0))).isEmpty();
+  }
+
+  @Test
+  void anOpenTransactionIsNotTheMembersFault() {
+    led = orders(0, 10, 20);
+    assertThat(at(100_000, group(GroupState.STABLE, 1, 10, 0)))
+        .contains("transaction that began at offset 10")
+        .doesNotContain("billing-1");
+  }
+
+  @Test
+  void recordsThatWereDeletedUnreadAreTold() {
+    led = orders(15, 20, 20);
+    assertThat(at(1_000, group(GroupState.STABLE, 1, 15, 0))).isEmpty();
+    assertThat(at(1_000, group(GroupState.STABLE, 1, 14, 0)))
+        .contains("WARNING", "all before 15 were deleted");
+  }
+
+  @Test
+  void aGroupWithoutMembersIsANoteUnlessItCommitsOrHasReadAll() {
+    assertThat(at(2_000, group(GroupState.EMPTY, 1, 10, 0)))
+        .contains("NOTE", "1,204 waiting records: somebody left.");
+    assertThat(at(2_000, group(GroupState.EMPTY, 1, 10, 1_000))).isEmpty();
+    assertThat(at(2_000, group(GroupState.EMPTY, 1, 1_214, 0))).isEmpty();
+  }
+}
