@@ -80,7 +80,8 @@ class ContainerConfigurationTest {
                 "KAFKA_SERVICE_HOST", "10.0.0.1",
                 "KAFKA_PORT", "tcp://10.0.0.1:9092",
                 "KAFKA_PORT_9092_TCP", "tcp://10.0.0.1:9092"));
-    assertThat(settings).containsOnlyKeys("log.dirs", "listeners", "advertised.listeners", "milena.http");
+    assertThat(settings)
+        .containsOnlyKeys("log.dirs", "listeners", "advertised.listeners", "milena.http");
     assertThat(settings).containsEntry("advertised.listeners", "PLAINTEXT://localhost:9092");
   }
 
