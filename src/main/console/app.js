@@ -68,7 +68,7 @@ function Frame() {
           </a>`)}
       </nav>
       <p class="who">
-        <span>${session.user ? `${session.user} at node` : 'Node'} ${session.node}</span>
+        <span>${session.user ? `${session.user} at node` : 'Node'} ${session.node}${session.read_only && ', read-only'}</span>
         ${isLoggedIn() && html`<button class="plain" onClick=${logOut}>Log out</button>`}
         ${session.has_logins && !session.user && html`<button class="plain" onClick=${askForLogin}>Log in</button>`}
       </p>

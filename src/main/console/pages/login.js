@@ -16,5 +16,5 @@ export default function Login({ onDone }) {
       <${Field} label="User" name="user" autocomplete="username" />
       <${Field} label="Password" name="password" type="password" autocomplete="current-password" required hint="Or an OAuth token, without a user" />
     <//>
-    <p class="muted">The password of <code>admin</code> is in <code>client.properties</code>, in the data directory of a node that was started with <code>--secure</code>.</p>`;
+    <p class="muted">After <code>start --secure</code>, the password of admin is in the data directory's <code>client.properties</code>.</p>`;
 }

@@ -1,5 +1,6 @@
 // Everything that changes something: a button, its dialog, and the node's answer if that is a refusal.
 import { html, useId, useLayoutEffect, useRef, useState } from '../lib/html.js';
+import { session } from '../lib/api.js';
 import { Failure } from './layout.js';
 
 /** An input with its label; with `options` ([value, label] each) a choice, with `rows` several lines. */
@@ -77,7 +78,7 @@ function Dialog({ title, onClose, onSubmit, ...form }) {
 /** A button that opens a {@link Form} in a dialog. A text that `onSubmit` yields is announced. */
 export function Action({ label, look, title = label, submit = label, ...form }) {
   const [isOpen, setOpen] = useState(false);
-  return html`
+  return !session.read_only && html`
     <button class=${look} onClick=${() => setOpen(true)}>${label}</button>
     ${isOpen && html`<${Dialog} title=${title} submit=${submit} ...${form} onClose=${() => setOpen(false)} />`}`;
 }

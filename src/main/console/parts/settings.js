@@ -1,7 +1,7 @@
 // The settings of a topic or a node, each with Kafka's documentation, changed in place.
 import { html, useLayoutEffect, useRef, useState } from '../lib/html.js';
 import { path } from '../lib/address.js';
-import { ask, get, v3 } from '../lib/api.js';
+import { ask, get, session, v3 } from '../lib/api.js';
 import { bytes, duration } from '../lib/format.js';
 import { useAnswer } from '../lib/live.js';
 import { Action, Field, Form, announce } from './form.js';
@@ -50,7 +50,7 @@ function Setting({ setting, scopes }) {
       ${isEdited ? form : html`
         <div class="value">
           <p>${value ? html`<code>${value}</code>` : html`<i class="muted">${setting.is_sensitive ? 'hidden' : 'none'}</i>`} <span class="muted">${inUnits(setting)}</span></p>
-          ${!setting.is_read_only && html`<button class="plain" aria-label="Change ${name}" onClick=${() => setEdited(true)}>Change</button>`}
+          ${!setting.is_read_only && !session.read_only && html`<button class="plain" aria-label="Change ${name}" onClick=${() => setEdited(true)}>Change</button>`}
           ${setIn && html`
             <${Action} label="Unset" look="plain" title="Unset ${name}" onSubmit=${() => change('DELETE', setIn.path)}>
               <p>It then is ${inherited ? html`<code>${inherited.value}</code>, from <code>${inherited.name}</code>` : 'the default'}.</p>

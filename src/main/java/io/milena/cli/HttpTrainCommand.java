@@ -46,6 +46,9 @@ final class HttpTrainCommand implements Callable<Integer> {
     get("/records?topic=" + TOPIC + "&text=order");
     get("/log/" + TOPIC + "/0/segments");
     get("/metrics");
+    get("/console/");
+    get("/session");
+    get("/live/cluster?follow=false");
     return ExitCode.OK;
   }
 

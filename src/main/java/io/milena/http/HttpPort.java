@@ -127,7 +127,7 @@ public final class HttpPort {
     metrics.streams(streams::open, streams::records);
     List<Endpoint> endpoints = new ArrayList<>(HealthEndpoints.of(node));
     endpoints.addAll(OpenApi.endpoints());
-    endpoints.addAll(new ConsoleEndpoints(node).endpoints());
+    endpoints.addAll(new ConsoleEndpoints(node, settings.isConsoleReadOnly()).endpoints());
     endpoints.addAll(metrics.endpoints());
     List<Endpoint> whenReady =
         new ArrayList<>(new SegmentEndpoints(partitions, node.clock()).endpoints());

@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param hosts further names by which clients may ask for it, in lower case; {@code *} for any
  * @param tls encrypts it, and may ask for certificates; null where it is not encrypted
  * @param corsOrigins origins of web pages that may use it; none by default
+ * @param isConsoleReadOnly whether the console offers nothing that changes something
  * @param limits of connections
  */
 public record HttpSettings(
@@ -19,6 +20,7 @@ public record HttpSettings(
     Set<String> hosts,
     @Nullable TlsContext tls,
     Set<String> corsOrigins,
+    boolean isConsoleReadOnly,
     HttpLimits limits) {
 
   public HttpSettings {

@@ -9,6 +9,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
@@ -41,6 +43,7 @@ class ConsoleIT {
   private static Admin admin;
   private static KafkaProducer<String, String> producer;
   private static Visitor visitor;
+  private static ScheduledExecutorService traffic;
 
   @BeforeAll
   static void start() throws Exception {
@@ -56,11 +59,16 @@ class ConsoleIT {
               Map.of("milena.cluster.join", nodes.getFirst().bootstrap())));
     }
     Await.until(() -> admin.describeCluster().nodes().get().size() == 3, "three nodes are there");
+    create("clicks");
+    traffic = Executors.newSingleThreadScheduledExecutor();
+    var _ =
+        traffic.scheduleAtFixedRate(() -> orders("clicks", 0, 600), 0, 500, TimeUnit.MILLISECONDS);
   }
 
   @AfterAll
   static void stop() {
-    Stream.of(visitor, producer, admin).forEach(each -> Utils.closeQuietly(each, "a client"));
+    Stream.of(traffic, visitor, producer, admin)
+        .forEach(each -> Utils.closeQuietly(each, "a client"));
     nodes.reversed().forEach(TestNode::close);
   }
 
@@ -307,6 +315,11 @@ class ConsoleIT {
     visitor.open("/topics/payments/records");
     producer.send(new ProducerRecord<>("payments", "\0\0\0\0\1\2")).get();
     visitor.sees("{\"cents\":1}");
+    visitor.press("Produce");
+    visitor.type("Value", "{\"cents\": 9007199254740993}");
+    visitor.choose("The value is", 'j');
+    visitor.press("Produce");
+    visitor.sees("{\"cents\":9007199254740993}");
   }
 
   @Test
@@ -336,16 +349,14 @@ class ConsoleIT {
   @Order(LATE)
   void theOverviewMovesAndWhatALostNodeStopsIsExplained() throws Exception {
     admin.createTopics(List.of(new NewTopic("audit", Map.of(0, List.of(3))))).all().get();
-    create("clicks");
+
     visitor.open("/", "Node 3 live");
     visitor.seesNo("Measuring");
-    Await.until(
-        () -> {
-          orders("clicks", 0, 300);
-          return visitor.text().matches(".*Bytes in [\\d.]+ [kM]B/s.*");
-        },
-        "the rate shows");
+    String stored = visitor.text().replaceAll(".*(Stored \\S+ \\S+).*", "$1");
+    visitor.seesNo(stored);
+    visitor.seesNo("Records in 0/s");
     visitor.inspect("overview");
+    traffic.close();
     visitor.press("Why");
     nodes.removeLast().close();
     visitor.sees(

@@ -1,5 +1,7 @@
 package io.milena.console;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.milena.node.TestNode;
 import java.nio.file.Path;
 import java.util.List;
@@ -26,7 +28,10 @@ class CrowdedConsoleIT {
   @Test
   void listsAreSortedFilteredAndPagedByTheNode(@TempDir Path directory) throws Exception {
     try (TestNode node =
-            TestNode.start(directory.resolve("data"), Map.of("milena.http", "127.0.0.1:0"));
+            TestNode.start(
+                directory.resolve("data"),
+                Map.of(
+                    "milena.http", "127.0.0.1:0", "milena.http-port.console-read-only", "true"));
         Visitor visitor = new Visitor(directory, node.http());
         Admin admin = node.admin();
         KafkaProducer<String, String> producer = node.producer(Map.of())) {
@@ -53,6 +58,7 @@ class CrowdedConsoleIT {
       }
       visitor.open("/", "10,000 groups");
       visitor.open("/topics?offset=9950", "9,951–10,000 of 10,000", "topic-9999");
+      assertThat(visitor.text()).contains("read-only").doesNotContain("New topic");
       visitor.press("Records");
       visitor.sees("1–50 of 10,000");
       producer.send(new ProducerRecord<>("topic-7777", "one")).get();

@@ -179,7 +179,7 @@ public final class Visitor implements AutoCloseable {
     assertThat(evaluate("document.documentElement.scrollWidth").asInt())
         .as("width of " + picture)
         .isEqualTo(width);
-    evaluate("scrollTo(0, 0)");
+    evaluate("scrollTo(0, 0); document.getElementById('toast').replaceChildren()");
     String png =
         browser
             .call("Page.captureScreenshot", Map.of("optimizeForSpeed", true))

@@ -23,10 +23,12 @@ import org.apache.kafka.common.security.auth.KafkaPrincipal;
 public final class ConsoleEndpoints {
 
   private final HttpNode node;
+  private final boolean isReadOnly;
   private final Map<String, ConsoleFile> files = new ConcurrentHashMap<>();
 
-  public ConsoleEndpoints(HttpNode node) {
+  public ConsoleEndpoints(HttpNode node, boolean isReadOnly) {
     this.node = node;
+    this.isReadOnly = isReadOnly;
   }
 
   /** What it serves. */
@@ -78,6 +80,7 @@ public final class ConsoleEndpoints {
                     client.principal().equals(KafkaPrincipal.ANONYMOUS)
                         ? null
                         : client.principal().getName())
+                .put("read_only", isReadOnly)
                 .put("has_logins", node.logins() != null)
                 .put("has_acls", !node.authorizer().equals(Authorizer.NONE))
                 .put("may_describe_cluster", client.allowsOnCluster(AclOperation.DESCRIBE))));

@@ -51,6 +51,7 @@ public final class HttpPortSettings {
             origins -> origins.stream().allMatch(each -> ORIGIN.matcher(each).matches()),
             "write origins as browsers send them, such as https://console.example or"
                 + " http://127.0.0.1:3000, several between commas, or * for any"),
+        value(akka, "console-read-only", akka::getBoolean, _ -> true, "say true or false"),
         new HttpLimits(
             value(
                 akka,
