@@ -3,6 +3,7 @@
   Copies jars for NewestClientsIT; builds nothing. The script "install" beside it runs it:
     mvn -f jars.xml -Djars=DIRECTORY generate-resources
   DIRECTORY/clients gets Kafka's Java client in its releases from 2.1 on, DIRECTORY/kafka the command-line tools of the newest.
+  DIRECTORY/flink gets the jar that has Confluent's registry client in it, for SchemaClientsIT.
 -->
 <project xmlns="http://maven.apache.org/POM/4.0.0"
          xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
@@ -61,6 +62,7 @@
             <configuration>
               <outputDirectory>${jars}/clients</outputDirectory>
               <artifactItems>
+                <artifactItem><groupId>org.apache.flink</groupId><artifactId>flink-sql-avro-confluent-registry</artifactId><version>2.1.0</version><outputDirectory>${jars}/flink</outputDirectory></artifactItem>
                 <artifactItem><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><version>${slf4j.version}</version><outputDirectory>${jars}/slf4j</outputDirectory></artifactItem>
                 <artifactItem><groupId>org.slf4j</groupId><artifactId>slf4j-nop</artifactId><version>${slf4j.version}</version><outputDirectory>${jars}/slf4j</outputDirectory></artifactItem>
                 <artifactItem><groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId><version>2.1.1</version></artifactItem>

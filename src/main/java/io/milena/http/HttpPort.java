@@ -156,7 +156,7 @@ public final class HttpPort {
     whenReady.addAll(new TopicsV2(node, bodies, topics, producer).endpoints());
     whenReady.addAll(
         new ConsumersV2(node, members, bodies, feeds, system.scheduler(), executor).endpoints());
-    whenReady.addAll(new SchemaEndpoints(schemas, bodies).endpoints());
+    whenReady.addAll(new SchemaEndpoints(schemas, bodies, node.clusterId()).endpoints());
     BooleanSupplier ready = onceReady(node);
     whenReady.forEach(endpoint -> endpoints.add(onceReady(endpoint, ready)));
     PeerLog log =

@@ -1,8 +1,10 @@
 package io.milena.schema;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.pcollections.HashTreePSet;
 
 /** Deletion, compatibility levels and modes. */
@@ -107,41 +109,47 @@ public final class Administration {
     }
   }
 
-  /** Sets a subject's compatibility level, or that of all. */
-  public Decision<CompatibilityLevel> setCompatibility(String subject, String name) {
+  /** Changes some settings of a subject, or of all; the others stay. */
+  public Decision<SubjectConfig> configure(String subject, SubjectConfig sent) {
     requireWritable(registry, subject);
-    CompatibilityLevel level =
-        CompatibilityLevel.of(name)
-            .orElseThrow(() ->
-                new RegistryException(
-                    RegistryException.INVALID_COMPATIBILITY,
-                    "Invalid compatibility level '%s': say one of %s"
-                        .formatted(name, List.of(CompatibilityLevel.values()))));
-    Change change =
-        RecordFormat.setting(
-            RecordFormat.CONFIG,
-            subject,
-            "compatibilityLevel",
-            level.name(),
-            registry.configs().get(subject));
+    ObjectNode former = registry.configs().get(subject);
+    boolean isSo = former != null && former.properties().containsAll(sent.json().properties());
     return new Decision<>(
-        registry.ownCompatibility(subject).equals(Optional.of(level)) ? List.of() : List.of(change),
-        level);
+        isSo
+            ? List.of()
+            : List.of(RecordFormat.setting(RecordFormat.CONFIG, subject, sent.json(), former)),
+        sent);
   }
 
-  /** Takes a subject's own level away; what it was is the result. */
-  public Decision<CompatibilityLevel> deleteCompatibility(String subject) {
+  /** Takes a subject's own settings away; what counted until then is the result. */
+  public Decision<SubjectConfig> deleteConfig(String subject) {
     requireWritable(registry, subject);
-    Optional<CompatibilityLevel> own = registry.ownCompatibility(subject);
-    if (own.isEmpty() && !subject.equals(Subjects.ALL)) {
+    boolean hasOwn = registry.configs().containsKey(subject);
+    if (!hasOwn && !subject.equals(Subjects.ALL)) {
       throw new RegistryException(
           RegistryException.SUBJECT_NOT_FOUND, "Subject '" + subject + "' not found.");
     }
     return new Decision<>(
-        own.isEmpty()
-            ? List.of()
-            : forget(registry, RecordFormat.key(RecordFormat.CONFIG, subject)),
-        own.orElse(CompatibilityLevel.BACKWARD));
+        hasOwn ? forget(registry, RecordFormat.key(RecordFormat.CONFIG, subject)) : List.of(),
+        SubjectConfig.of(registry, subject));
+  }
+
+  /** Forgets a context that has no subjects, not even deleted ones; it is the result. */
+  public Decision<String> deleteContext(String context) {
+    if (context.equals(Subjects.DEFAULT_CONTEXT)) {
+      throw new RegistryException(
+          RegistryException.NOT_PERMITTED, "The default context cannot be deleted");
+    }
+    if (!registry.ids(context).byId().isEmpty()) {
+      throw new RegistryException(
+          RegistryException.CONTEXT_NOT_EMPTY,
+          "The context %s is not empty: delete its subjects for good first".formatted(context));
+    }
+    return new Decision<>(
+        registry.contexts().containsKey(context)
+            ? List.of(RecordFormat.context(context, false))
+            : List.of(),
+        context);
   }
 
   /**
@@ -161,7 +169,7 @@ public final class Administration {
     }
     List<Change> changes = new ArrayList<>();
     if (mode == Mode.IMPORT) {
-      for (String each : within(subject)) {
+      for (String each : within(subject, registry.subjects().keySet())) {
         if (registry.latest(each).isEmpty()) {
           // Deleted schemas would be in the way of ids and versions that come from elsewhere.
           int last = registry.versions(each, true).getLast().version();
@@ -176,13 +184,16 @@ public final class Administration {
     }
     changes.add(
         RecordFormat.setting(
-            RecordFormat.MODE, subject, "mode", mode.name(), registry.modes().get(subject)));
+            RecordFormat.MODE,
+            subject,
+            RecordFormat.object().put("mode", mode.name()),
+            registry.modes().get(subject)));
     return new Decision<>(changes, mode);
   }
 
-  private List<String> within(String subject) {
+  private static List<String> within(String subject, Set<String> names) {
     boolean isContext = Subjects.plain(subject).isEmpty();
-    return registry.subjects().keySet().stream()
+    return names.stream()
         .filter(each ->
             each.equals(subject)
                 || subject.equals(Subjects.GLOBAL)
@@ -190,15 +201,22 @@ public final class Administration {
         .toList();
   }
 
-  /** Takes a subject's own mode away; what it was is the result. */
-  public Decision<Mode> deleteMode(String subject) {
-    Mode own =
-        registry
-            .ownMode(subject)
-            .orElseThrow(() ->
-                new RegistryException(
-                    RegistryException.NO_OWN_MODE,
-                    "Subject '%s' does not have subject-level mode configured".formatted(subject)));
-    return new Decision<>(forget(registry, RecordFormat.key(RecordFormat.MODE, subject)), own);
+  /**
+   * Takes a subject's own mode away; what counted until then is the result.
+   *
+   * @param isRecursive whether those of a context's subjects go, too
+   */
+  public Decision<Mode> deleteMode(String subject, boolean isRecursive) {
+    List<Change> changes =
+        within(subject, registry.modes().keySet()).stream()
+            .filter(each -> isRecursive || each.equals(subject))
+            .flatMap(each -> forget(registry, RecordFormat.key(RecordFormat.MODE, each)).stream())
+            .toList();
+    if (changes.isEmpty() && !Subjects.plain(subject).isEmpty()) {
+      throw new RegistryException(
+          RegistryException.NO_OWN_MODE,
+          "Subject '%s' does not have subject-level mode configured".formatted(subject));
+    }
+    return new Decision<>(changes, registry.mode(subject));
   }
 }

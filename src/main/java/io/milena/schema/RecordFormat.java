@@ -20,6 +20,7 @@ final class RecordFormat {
   static final String MODE = "MODE";
   static final String DELETE_SUBJECT = "DELETE_SUBJECT";
   static final String CLEAR_SUBJECT = "CLEAR_SUBJECT";
+  static final String CONTEXT = "CONTEXT";
 
   private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -84,14 +85,21 @@ final class RecordFormat {
     }
   }
 
-  /** A setting, with whatever else was kept beside it. */
+  /** Says that there is a context, or is none any more. */
+  static Change context(String context, boolean isThere) {
+    ObjectNode value = object().put("tenant", "default").put("context", context);
+    ObjectNode key = object().put("keytype", CONTEXT).setAll(value);
+    return new Change(text(key.put("magic", 0)), isThere ? text(value) : null);
+  }
+
+  /** Settings, with whatever else was kept beside them. */
   static Change setting(
-      String type, String subject, String field, String setting, @Nullable ObjectNode former) {
+      String type, String subject, ObjectNode settings, @Nullable ObjectNode former) {
     ObjectNode value = object();
     if (!subject.equals(Subjects.ALL)) {
       value.put("subject", subject);
     }
-    value.put(field, setting);
+    value.setAll(settings);
     if (former != null) {
       former.properties().forEach(each -> value.putIfAbsent(each.getKey(), each.getValue()));
     }

@@ -2,9 +2,13 @@ package io.milena.schema;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.milena.schema.type.ParsedSchema;
+import io.milena.schema.type.ProtobufSchema;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /** Which schemas a subject takes, and which id and version they get. */
@@ -28,17 +32,19 @@ public final class Registration {
    * A schema as it was sent.
    *
    * @param id and {@code version} that it had elsewhere, in mode IMPORT; else -1
+   * @param normalize whether the order of its parts is not to count, whatever the subject is set to
    */
-  public record Sent(SchemaContent content, int id, int version) {
+  public record Sent(SchemaContent content, int id, int version, boolean normalize) {
 
     /** Reads a body; what it does not have is as if it were null. */
-    public static Sent of(JsonNode body) {
+    public static Sent of(JsonNode body, boolean normalize) {
       SchemaContent content = RecordFormat.content(body);
       if (content.text().isBlank()) {
         throw new RegistryException(
             RegistryException.INVALID_SCHEMA, "Empty schema: the body lacks the field schema");
       }
-      return new Sent(content, body.path("id").asInt(-1), body.path("version").asInt(-1));
+      return new Sent(
+          content, body.path("id").asInt(-1), body.path("version").asInt(-1), normalize);
     }
   }
 
@@ -54,15 +60,21 @@ public final class Registration {
     }
     SchemaContent content = resolved(subject, sent.content());
     ParsedSchema parsed = schemas.parse(content, !isImport);
-    Optional<SchemaVersion> present = find(subject, content, parsed, false);
+    boolean normalizes = normalizes(subject, sent);
+    // An import keeps its text, and with that its GUID.
+    String text =
+        isImport && !isDescriptor(content, parsed)
+            ? content.text()
+            : normalizes ? parsed.normalized() : parsed.text();
+    SchemaContent complete = complete(subject, content, text);
+    Optional<SchemaVersion> present = find(subject, content, parsed, normalizes, false);
     if (present.isPresent() && (sent.id() < 0 || sent.id() == present.get().id())) {
       return new Decision<>(List.of(), present.get());
     }
-    Optional<SchemaVersion> latest = registry.latest(subject);
-    SchemaContent complete = complete(content, parsed, latest);
+
     if (!isImport) {
       List<String> reasons =
-          incompatibilities(subject, content.type(), parsed, registry.versions(subject, false));
+          incompatibilities(subject, complete, parsed, registry.versions(subject, false));
       if (!reasons.isEmpty()) {
         throw new RegistryException(
             RegistryException.INCOMPATIBLE,
@@ -74,6 +86,10 @@ public final class Registration {
         new SchemaVersion(
             subject, nextVersion(subject, sent), id(subject, complete, sent), complete, false, 0);
     List<Change> changes = new ArrayList<>();
+    String context = Subjects.context(subject);
+    if (!context.equals(Subjects.DEFAULT_CONTEXT) && !registry.contexts().containsKey(context)) {
+      changes.add(RecordFormat.context(context, true));
+    }
     changes.add(RecordFormat.schema(added));
     for (SchemaVersion former : registry.versions(subject, true)) {
       if (former.isDeleted()
@@ -92,7 +108,25 @@ public final class Registration {
       return sent.version();
     }
     List<SchemaVersion> all = registry.versions(subject, true);
-    return all.isEmpty() ? 1 : all.getLast().version() + 1;
+    return all.isEmpty() ? 1 : after(all.getLast().version());
+  }
+
+  private static int after(int last) {
+    if (last == Integer.MAX_VALUE) {
+      throw new RegistryException(
+          RegistryException.NOT_PERMITTED,
+          "No id or version follows " + last + ", which was imported");
+    }
+    return last + 1;
+  }
+
+  private boolean normalizes(String subject, Sent sent) {
+    return sent.normalize() || SubjectConfig.of(registry, subject).normalizes();
+  }
+
+  /** Nobody knows how the text of a descriptor was written. */
+  private static boolean isDescriptor(SchemaContent sent, ParsedSchema parsed) {
+    return parsed instanceof ProtobufSchema && !parsed.text().equals(sent.text());
   }
 
   private int id(String subject, SchemaContent content, Sent sent) {
@@ -103,7 +137,7 @@ public final class Registration {
           .filter(each -> each.content().equals(content))
           .findFirst()
           .map(Registry.Known::id)
-          .orElse(ids.highest() + 1);
+          .orElseGet(() -> after(ids.highest()));
     }
     Registry.Known other = ids.byId().get(sent.id());
     if (other != null && !other.content().hasSameText(content)) {
@@ -116,15 +150,17 @@ public final class Registration {
   }
 
   /** Metadata and rules that were not sent are those of the latest version. */
-  private static SchemaContent complete(
-      SchemaContent sent, ParsedSchema parsed, Optional<SchemaVersion> latest) {
+  private SchemaContent complete(String subject, SchemaContent sent, String text) {
+    Optional<SchemaVersion> latest = registry.latest(subject);
+    SubjectConfig config = SubjectConfig.of(registry, subject);
     JsonNode metadata = sent.metadata();
     JsonNode ruleSet = sent.ruleSet();
     if (latest.isPresent()) {
       metadata = metadata == null ? latest.get().content().metadata() : metadata;
       ruleSet = ruleSet == null ? latest.get().content().ruleSet() : ruleSet;
     }
-    return new SchemaContent(sent.type(), parsed.text(), sent.references(), metadata, ruleSet);
+    return new SchemaContent(
+        sent.type(), text, sent.references(), config.metadata(metadata), config.ruleSet(ruleSet));
   }
 
   /**
@@ -135,27 +171,38 @@ public final class Registration {
   public SchemaVersion find(String subject, Sent sent, boolean withDeleted) {
     registry.existing(subject, withDeleted);
     SchemaContent content = resolved(subject, sent.content());
-    return find(subject, content, schemas.parse(content, false), withDeleted)
+    return find(
+            subject, content, schemas.parse(content, false), normalizes(subject, sent), withDeleted)
         .orElseThrow(
             () -> new RegistryException(RegistryException.SCHEMA_NOT_FOUND, "Schema not found"));
   }
 
   private Optional<SchemaVersion> find(
-      String subject, SchemaContent sent, ParsedSchema parsed, boolean withDeleted) {
+      String subject,
+      SchemaContent sent,
+      ParsedSchema parsed,
+      boolean normalizes,
+      boolean withDeleted) {
+    SubjectConfig config = SubjectConfig.of(registry, subject);
+    String normalized = normalizes || isDescriptor(sent, parsed) ? parsed.normalized() : null;
     List<SchemaVersion> newestFirst = registry.versions(subject, withDeleted).reversed();
     return newestFirst.stream()
-        .filter(each -> isMeant(sent.metadata(), each.content().metadata()))
-        .filter(each -> isMeant(sent.ruleSet(), each.content().ruleSet()))
-        .filter(each -> isSame(each.content(), sent, parsed))
+        .filter(each ->
+            isMeant(sent.metadata(), config.metadata(sent.metadata()), each.content().metadata()))
+        .filter(each ->
+            isMeant(sent.ruleSet(), config.ruleSet(sent.ruleSet()), each.content().ruleSet()))
+        .filter(each -> isSame(each.content(), sent, parsed, normalized))
         .findFirst();
   }
 
-  private static boolean isMeant(@Nullable JsonNode sent, @Nullable JsonNode known) {
-    return sent == null || sent.equals(known);
+  private static boolean isMeant(
+      @Nullable JsonNode sent, @Nullable JsonNode completed, @Nullable JsonNode known) {
+    return sent == null || sent.equals(known) || Objects.equals(completed, known);
   }
 
   /** Also where one of them has in it what the other refers to. */
-  private boolean isSame(SchemaContent known, SchemaContent sent, ParsedSchema parsed) {
+  private boolean isSame(
+      SchemaContent known, SchemaContent sent, ParsedSchema parsed, @Nullable String normalized) {
     if (!known.type().equals(sent.type())) {
       return false;
     }
@@ -163,7 +210,11 @@ public final class Registration {
       return true;
     }
     try {
-      return schemas.parse(known, false).whole().equals(parsed.whole());
+      ParsedSchema other = schemas.parse(known, false);
+      return other.whole().equals(parsed.whole())
+          || (normalized != null
+              && Set.copyOf(known.references()).equals(Set.copyOf(sent.references()))
+              && other.normalized().equals(normalized));
     } catch (RegistryException _) {
       return false; // Others may have written what cannot be read here.
     }
@@ -181,14 +232,17 @@ public final class Registration {
   /** Why a subject would not take a schema as its next version; empty if it would. */
   public List<String> incompatibilities(String subject, Sent sent) {
     return incompatibilities(
-        subject, sent.content().type(), parseNew(subject, sent), registry.versions(subject, false));
+        subject,
+        complete(subject, sent.content(), ""),
+        parseNew(subject, sent),
+        registry.versions(subject, false));
   }
 
   /** The same, looking only at one version. */
   public List<String> incompatibilities(SchemaVersion version, Sent sent) {
     return incompatibilities(
         version.subject(),
-        sent.content().type(),
+        complete(version.subject(), sent.content(), ""),
         parseNew(version.subject(), sent),
         List.of(version));
   }
@@ -198,8 +252,17 @@ public final class Registration {
   }
 
   private List<String> incompatibilities(
-      String subject, String type, ParsedSchema parsed, List<SchemaVersion> versions) {
-    CompatibilityLevel level = registry.compatibility(subject);
+      String subject, SchemaContent content, ParsedSchema parsed, List<SchemaVersion> all) {
+    SubjectConfig config = SubjectConfig.of(registry, subject);
+    CompatibilityLevel level = config.level();
+    List<SchemaVersion> versions =
+        all.stream()
+            .filter(each -> config.group(each.content()).equals(config.group(content)))
+            .toList();
+    BiFunction<ParsedSchema, ParsedSchema, List<String>> reads =
+        config.isLenient()
+            ? ParsedSchema::lenientIncompatibilities
+            : ParsedSchema::incompatibilities;
     if (level == CompatibilityLevel.NONE || versions.isEmpty()) {
       return List.of();
     }
@@ -207,7 +270,7 @@ public final class Registration {
     for (SchemaVersion each :
         level.isTransitive ? versions.reversed() : List.of(versions.getLast())) {
       String with = "version %d (%s): ".formatted(each.version(), level);
-      if (!each.content().type().equals(type)) {
+      if (!each.content().type().equals(content.type())) {
         reasons.add(with + "it is of type " + each.content().type());
         continue;
       }
@@ -219,10 +282,10 @@ public final class Registration {
         continue;
       }
       if (level.isBackward) {
-        parsed.incompatibilities(earlier).forEach(why -> reasons.add(with + why));
+        reads.apply(parsed, earlier).forEach(why -> reasons.add(with + why));
       }
       if (level.isForward) {
-        earlier.incompatibilities(parsed).forEach(why -> reasons.add(with + why));
+        reads.apply(earlier, parsed).forEach(why -> reasons.add(with + why));
       }
     }
     return reasons.size() > REASONS_MAX ? reasons.subList(0, REASONS_MAX) : reasons;

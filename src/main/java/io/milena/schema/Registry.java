@@ -83,7 +83,7 @@ public record Registry(
           byId.plus(version.id(), new Known(version.id(), content, guid, places.plus(place))),
           byGuid.plus(guid, byGuid.getOrDefault(guid, HashTreePSet.empty()).plus(version.id())),
           Math.max(highest, version.id()),
-          textLength + (known == null ? content.text().length() : 0));
+          textLength + (known == null ? content.length() : 0));
     }
 
     Ids minus(SchemaVersion version) {
@@ -99,7 +99,7 @@ public record Registry(
               byId.minus(version.id()),
               twins.isEmpty() ? byGuid.minus(known.guid()) : byGuid.plus(known.guid(), twins),
               highest,
-              textLength - known.content().text().length())
+              textLength - known.content().length())
           : new Ids(
               byId.plus(version.id(), new Known(known.id(), known.content(), known.guid(), left)),
               byGuid,
@@ -153,8 +153,19 @@ public record Registry(
       case RecordFormat.DELETE_SUBJECT ->
           setting == null ? this : deleted(subject, setting.path("version").asInt());
       case RecordFormat.CLEAR_SUBJECT -> setting == null ? this : cleared(subject);
+      case RecordFormat.CONTEXT -> withContext(name.path("context").asText(), setting != null);
       default -> this;
     };
+  }
+
+  private Registry withContext(String context, boolean isThere) {
+    boolean stays = isThere || !ids(context).byId().isEmpty();
+    return new Registry(
+        subjects,
+        stays ? contexts.plus(context, ids(context)) : contexts.minus(context),
+        configs,
+        modes,
+        spellings);
   }
 
   private Registry deleted(String subject, int last) {
@@ -295,6 +306,14 @@ public record Registry(
         .findFirst();
   }
 
+  /** The subjects of other contexts that are called like one of the default context. */
+  public Stream<String> namesakes(String subject) {
+    return contexts.keySet().stream()
+        .sorted()
+        .map(context -> Subjects.within(context, subject))
+        .filter(each -> !each.equals(subject) && subjects.containsKey(each));
+  }
+
   /** The subject that a name stands for: itself, unless it is configured as an alias. */
   public String meant(String subject) {
     ObjectNode config = configs.get(subject);
@@ -416,20 +435,6 @@ public record Registry(
           }
         });
     return new ArrayList<>(ids);
-  }
-
-  /** The level that a subject itself has; {@link Subjects#ALL} for all of the default context. */
-  public Optional<CompatibilityLevel> ownCompatibility(String subject) {
-    return Optional.ofNullable(configs.get(subject))
-        .flatMap(value -> CompatibilityLevel.of(value.path("compatibilityLevel").asText()));
-  }
-
-  /** The level that counts: the subject's, its context's, that of all, or BACKWARD. */
-  public CompatibilityLevel compatibility(String subject) {
-    return ownCompatibility(subject)
-        .or(() -> ownCompatibility(Subjects.allOfContext(subject)))
-        .or(() -> ownCompatibility(Subjects.GLOBAL))
-        .orElse(CompatibilityLevel.BACKWARD);
   }
 
   /** The mode that a subject itself has. */

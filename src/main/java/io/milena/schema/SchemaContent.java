@@ -2,6 +2,7 @@ package io.milena.schema;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,6 +24,13 @@ public record SchemaContent(
 
   public SchemaContent {
     references = List.copyOf(references);
+  }
+
+  /** Characters of its text, metadata and rules. */
+  int length() {
+    return text.length()
+        + Objects.toString(metadata, "").length()
+        + Objects.toString(ruleSet, "").length();
   }
 
   boolean hasSameText(SchemaContent other) {

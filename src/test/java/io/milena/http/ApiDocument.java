@@ -57,7 +57,7 @@ final class ApiDocument {
    * @param sent body of the request, checked where the answer is no error; null for none
    */
   void check(String method, @Nullable String sent, HttpResponse<String> answer) throws IOException {
-    JsonNode operation = operation(method, answer.uri().getPath());
+    JsonNode operation = operation(method, answer.uri().getRawPath());
     if (operation == null) {
       assertThat(answer.statusCode()).isIn(404, 405);
       return;

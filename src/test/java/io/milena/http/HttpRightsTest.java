@@ -124,6 +124,13 @@ class HttpRightsTest {
       PUT /mode/{subject}                                     | | {"mode": "READWRITE"} | ALTER_CONFIGS TOPIC
       DELETE /mode/{subject}                                  | | | ALTER_CONFIGS TOPIC
       GET /contexts                                           | | | LOGIN
+      DELETE /contexts/{context}                              | | | ALTER_CONFIGS CLUSTER
+      DELETE /mode                                            | | | ALTER_CONFIGS CLUSTER
+      GET /v1/metadata/id                                     | | | LOGIN
+      GET /v1/metadata/version                                | | | LOGIN
+      GET /v1/metadata/deployment                             | | | LOGIN
+      GET /associations/subjects/{subject}                    | | | LOGIN
+      GET /associations/resources/{resource}                  | | | LOGIN
       GET /associations/resources/{namespace}/{resource}      | | | LOGIN
       GET /v3/clusters                                        | | | LOGIN
       GET /v3/clusters/{cluster_id}                           | | | LOGIN

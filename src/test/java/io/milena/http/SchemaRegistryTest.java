@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.milena.node.TestNode;
+import io.milena.wire.WireClient;
 import java.io.InputStream;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -25,6 +26,10 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.message.JoinGroupRequestData;
+import org.apache.kafka.common.message.JoinGroupResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -305,7 +310,48 @@ class SchemaRegistryTest {
     }
   }
 
-  /** A node asks the leader by its own listener, also where that is itself. */
+  @Test
+  void aSubjectIsFoundByItsAliasAndInAnotherContextUntilThatIsDeleted() throws Exception {
+    send("POST", "/subjects/%3A.eu%3Aa%2Fb/versions", body(V1));
+    assertThat(get("/subjects/a%2Fb/versions/1")).contains("\"subject\":\":.eu:a/b\"");
+    assertThat(get("/schemas/ids/1?subject=a/b")).isEqualTo("200 " + body(V1));
+    assertThat(get("/subjects?subjectPrefix=:.:")).isEqualTo("200 []");
+    String alias = "{\"alias\":\":.eu:a/b\"}";
+    assertThat(send("PUT", "/config/short", alias)).isEqualTo("200 " + alias);
+    send("POST", "/subjects/short/versions", body(V2));
+    send("DELETE", "/subjects/short/versions/1", "");
+    assertThat(get("/subjects/:.eu:a%2Fb/versions?deleted=true&deletedAsNegative=true"))
+        .isEqualTo("200 [-1,2]");
+    assertThat(get("/schemas?subjectPrefix=sh&aliases=true")).contains("\"aliases\":[\"short\"]");
+    assertThat(send("POST", "/compatibility/subjects/short/versions?verbose=true", body("{")))
+        .contains("200 {\"is_compatible\":false", "Invalid schema");
+    assertCode(send("DELETE", "/contexts/.eu", ""), 42211);
+    send("DELETE", "/subjects/short", "");
+    send("DELETE", "/subjects/short?permanent=true", "");
+    assertThat(get("/contexts?contextPrefix=.e")).isEqualTo("200 [\".eu\"]");
+    assertThat(send("DELETE", "/contexts/.eu", "")).startsWith("204");
+    assertThat(get("/contexts")).isEqualTo("200 [\".\"]");
+  }
+
+  @Test
+  void nothingIsWrittenBesideAnotherRegistry() throws Exception {
+    JoinGroupRequestData join =
+        new JoinGroupRequestData()
+            .setGroupId("schema-registry")
+            .setProtocolType("sr")
+            .setSessionTimeoutMs(120_000)
+            .setRebalanceTimeoutMs(120_000);
+    join.protocols().add(new JoinGroupRequestData.JoinGroupRequestProtocol().setName("v0"));
+    try (Admin admin = node.admin();
+        WireClient other = new WireClient(Utils.getPort(node.bootstrap()))) {
+      admin.listConsumerGroupOffsets("schema-registry").all().get();
+      assertThat(other.ask(ApiKeys.JOIN_GROUP, 3, join, new JoinGroupResponseData()).errorCode())
+          .isZero();
+      assertThat(send("POST", "/subjects/a/versions", body(V1)))
+          .contains("42205", "another schema registry");
+    }
+  }
+
   @Test
   void securedNodesKeepSchemas(@TempDir Path secured) throws Exception {
     Map<String, String> settings =

@@ -2,7 +2,10 @@ package io.milena.schema;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -24,7 +27,7 @@ class RegistryTest {
 
   private static Registration.Sent sent(String schema) {
     return new Registration.Sent(
-        new SchemaContent(SchemaContent.AVRO, schema, List.of(), null, null), -1, -1);
+        new SchemaContent(SchemaContent.AVRO, schema, List.of(), null, null), -1, -1, false);
   }
 
   private <T> T write(Decision<T> decision) {
@@ -36,6 +39,23 @@ class RegistryTest {
 
   private SchemaVersion register(String schema) {
     return write(new Registration(registry).register("s", sent(schema)));
+  }
+
+  private static JsonNode json(String text) {
+    return assertDoesNotThrow(() -> RecordFormat.parse(text.replace('\'', '"')));
+  }
+
+  private void configure(String subject, String body) {
+    write(new Administration(registry).configure(subject, SubjectConfig.sent(json(body))));
+  }
+
+  /**
+   * @param more what the body has beside the schema
+   */
+  private SchemaVersion register(String subject, String schema, String more) {
+    ObjectNode body =
+        ((ObjectNode) json("{" + more + "}")).put("schema", schema.replace('\'', '"'));
+    return write(new Registration(registry).register(subject, Registration.Sent.of(body, false)));
   }
 
   private void read(String key, String value) {
@@ -59,10 +79,10 @@ class RegistryTest {
     "FULL_TRANSITIVE,     no  no  no  no  no"
   })
   void levelsSayWhichDataANewVersionGoesWith(CompatibilityLevel level, String expected) {
-    write(new Administration(registry).setCompatibility("s", "NONE"));
+    configure("s", "{'compatibility':'NONE'}");
     register(REQUIRED);
     register(EMPTY);
-    write(new Administration(registry).setCompatibility("s", level.name()));
+    configure("s", "{'compatibility':'" + level + "'}");
     String b = "{'name':'b','type':'int'}";
     assertThat(
             Stream.of(
@@ -113,7 +133,7 @@ class RegistryTest {
             List.of(),
             RecordFormat.parse("{\"properties\":{\"owner\":\"ana\"}}"),
             null);
-    write(new Registration(registry).register("s", new Registration.Sent(content, -1, -1)));
+    write(new Registration(registry).register("s", new Registration.Sent(content, -1, -1, false)));
     assertThat(register(EMPTY).version()).isEqualTo(1);
     assertThat(register(OPTIONAL).content().metadata()).isEqualTo(content.metadata());
   }
@@ -125,6 +145,113 @@ class RegistryTest {
     register(EMPTY);
     write(new Administration(registry).setMode(Subjects.ALL, "READONLY_OVERRIDE", false));
     assertThatThrownBy(() -> register(OPTIONAL)).hasMessageContaining("read-only");
+  }
+
+  @Test
+  void onlyVersionsOfOneGroupAreComparedAndSettingsAddMetadata() {
+    configure(
+        Subjects.ALL,
+        "{'defaultMetadata':{'properties':{'major':'1'}},'overrideMetadata':{'properties':{'owner':'ana'}}}");
+    configure("s", "{'compatibilityGroup':'major'}");
+    configure("s", "{'compatibility':'FULL'}");
+    register(EMPTY);
+    assertThatThrownBy(() -> register(REQUIRED)).hasMessageContaining("version 1 (FULL)");
+    String next = "'metadata':{'properties':{'major':'2','owner':'bob'}}";
+    assertThat(register("s", REQUIRED, next).content().metadata())
+        .isEqualTo(json("{'properties':{'major':'2','owner':'ana'}}"));
+    assertThat(register("s", REQUIRED, next).version()).isEqualTo(2);
+  }
+
+  @Test
+  void aLenientSubjectTakesNewPropertiesInAnOpenSchema() {
+    String type = "'schemaType':'JSON'";
+    String more = "{'type':'object','properties':{'a':{'type':'string'}}}";
+    register("s", "{'type':'object'}", type);
+    assertThatThrownBy(() -> register("s", more, type)).hasMessageContaining("it is new");
+    configure("s", "{'compatibilityPolicy':'LENIENT'}");
+    register("s", more, type);
+    assertThatThrownBy(() -> register("s", more.replace("string", "number"), type))
+        .hasMessageContaining("incompatible");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      textBlock =
+          """
+          AVRO     | {'type':'int','a':1,'b':2} | {'type':'int','b':2,'a':1}
+          JSON     | {'title':'a','type':'null'} | {'type':'null','title':'a'}
+          PROTOBUF | message A { optional A a = 1; optional bool b = 2; } | message A { optional bool b = 2; optional .A a = 1; }
+          """)
+  void normalizedSchemasHaveOneId(String type, String one, String other) {
+    String more = "'schemaType':'" + type + "'";
+    int first = register("a", one, more).id();
+    assertThat(register("b", other, more).id()).isNotEqualTo(first);
+    configure(Subjects.ALL, "{'normalize':true}");
+    assertThat(register("a", other, more).id()).isEqualTo(first);
+    assertThat(register("c", one, more).id()).isEqualTo(register("d", other, more).id());
+  }
+
+  @Test
+  void whatDoublesAtEachLevelIsRefusedInTime() {
+    String avro = "{'type':'record','name':'R0','fields':[{'name':'a','type':'int','default':0}]}";
+    String definitions = "'d0':{'type':'integer'}";
+    for (int i = 1; i <= 50; i++) {
+      avro =
+          "{'type':'record','name':'R%d','fields':[{'name':'a','type':%s#},{'name':'b','type':'R%d'#}]}"
+              .formatted(i, avro, i - 1);
+      definitions +=
+          ",'d%d':{'properties':{'a':{'$ref':'#/$defs/d%2$d'},'b':{'$ref':'#/$defs/d%2$d'}}}"
+              .formatted(i, i - 1);
+    }
+    String withDefaults = avro.replace("#", ",'default':{}");
+    assertThatThrownBy(() -> register("a", withDefaults, "")).hasMessageContaining("too intricate");
+    String plain = avro.replace("#", "");
+    register("a", plain.replace("int", "long"), "");
+    assertThatThrownBy(() -> register("a", plain, "")).hasMessageContaining("too intricate");
+    String json = "{'$ref':'#/$defs/d50','$defs':{" + definitions + "}}";
+    register("j", json, "'schemaType':'JSON'");
+    assertThatThrownBy(
+            () -> register("j", json.replace("integer", "string"), "'schemaType':'JSON'"))
+        .hasMessageContaining("incompatible");
+    assertThatThrownBy(() -> register(OPTIONAL.replace("0", "[]")))
+        .hasMessageContaining("Invalid default");
+  }
+
+  @Test
+  void aCircleOfReferencesThatOthersHaveWrittenEnds() {
+    String references = "'schemaType':'JSON','references':[{'name':'t','subject':'t','version':1}]";
+    read(
+        "{'keytype':'SCHEMA','subject':'t','version':1,'magic':1}",
+        "{'id':1,'schema':'{}'," + references + "}");
+    assertThat(register("s", "{'$ref':'t'}", references).id()).isEqualTo(2);
+  }
+
+  /** Compaction, and so every other registry, goes by the bytes of keys. */
+  @Test
+  void recordsAreTheOriginalsByteForByte() {
+    Decision<SchemaVersion> first = new Registration(registry).register(":.eu:s", sent("\"int\""));
+    write(first);
+    Administration administration = new Administration(registry);
+    assertThat(
+            Stream.of(
+                    first,
+                    administration.configure(
+                        Subjects.ALL, SubjectConfig.sent(json("{'compatibility':'full'}"))),
+                    administration.setMode("s", "READONLY", false),
+                    administration.deleteSubject(":.eu:s", false))
+                .flatMap(each -> each.changes().stream())
+                .map(each -> (each.key() + " " + each.value()).replace('"', '\'')))
+        .containsExactly(
+            "{'keytype':'CONTEXT','tenant':'default','context':'.eu','magic':0}"
+                + " {'tenant':'default','context':'.eu'}",
+            "{'keytype':'SCHEMA','subject':':.eu:s','version':1,'magic':1}"
+                + " {'subject':':.eu:s','version':1,'id':1,'schema':'\\'int\\'','deleted':false}",
+            "{'keytype':'CONFIG','magic':0} {'compatibilityLevel':'FULL'}",
+            "{'keytype':'MODE','subject':'s','magic':0} {'subject':'s','mode':'READONLY'}",
+            "{'keytype':'DELETE_SUBJECT','subject':':.eu:s','magic':0}"
+                + " {'subject':':.eu:s','version':1}");
   }
 
   @Test

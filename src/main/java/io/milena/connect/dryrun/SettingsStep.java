@@ -190,7 +190,7 @@ final class SettingsStep {
     String name = trial.setting(Pipeline.CONNECTOR);
     if (name.isEmpty()) {
       return "connector.class is missing: 'bin/milena connect example NAME' prints a file to begin"
-                 + " with";
+          + " with";
     }
     Optional<String> installed =
         nearest(

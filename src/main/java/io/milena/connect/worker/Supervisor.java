@@ -111,7 +111,7 @@ final class Supervisor {
     Map<String, String> settings = connector.config();
     if (!ConnectorSettings.isAsApplied(settings)) {
       return "made or changed by REST: 'bin/milena connect apply FILE --dry-run' shows how it"
-                 + " differs from a file";
+          + " differs from a file";
     }
     return topics.isEmpty() && connector.type() == ConnectorType.SINK
         ? "no record has come from %s yet"

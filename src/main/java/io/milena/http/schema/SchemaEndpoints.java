@@ -1,6 +1,7 @@
 package io.milena.http.schema;
 
 import akka.http.javadsl.model.HttpResponse;
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.milena.http.Answers;
@@ -9,9 +10,6 @@ import io.milena.http.Endpoint;
 import io.milena.http.Exchange;
 import io.milena.http.HttpFailure;
 import io.milena.schema.Administration;
-import io.milena.schema.Decision;
-import io.milena.schema.Registration;
-import io.milena.schema.Registration.Sent;
 import io.milena.schema.Registry;
 import io.milena.schema.RegistryException;
 import io.milena.schema.SchemaContent;
@@ -28,9 +26,10 @@ import java.util.SortedMap;
 import java.util.UUID;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
-import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.common.acl.AclOperation;
 
@@ -43,26 +42,18 @@ public final class SchemaEndpoints {
 
   private final Supplier<SchemaStore> store;
   private final Bodies bodies;
+  private final String clusterId;
 
-  public SchemaEndpoints(Supplier<SchemaStore> store, Bodies bodies) {
+  public SchemaEndpoints(Supplier<SchemaStore> store, Bodies bodies, String clusterId) {
+    this.clusterId = clusterId;
     this.store = store;
     this.bodies = bodies;
   }
 
   public List<Endpoint> endpoints() {
-    Stream<Endpoint> own =
-        Stream.of(
+    List<Endpoint> own =
+        List.of(
             new Endpoint("GET", "/subjects", this::subjects),
-            new Endpoint("POST", "/subjects/{subject}", this::find),
-            new Endpoint("DELETE", "/subjects/{subject}", this::deleteSubject),
-            new Endpoint("GET", "/subjects/{subject}/metadata", this::withMetadata),
-            new Endpoint("GET", "/subjects/{subject}/versions", this::versions),
-            new Endpoint("POST", "/subjects/{subject}/versions", this::register),
-            new Endpoint("GET", "/subjects/{subject}/versions/{version}", this::version),
-            new Endpoint("DELETE", "/subjects/{subject}/versions/{version}", this::deleteVersion),
-            new Endpoint("GET", "/subjects/{subject}/versions/{version}/schema", this::versionText),
-            new Endpoint(
-                "GET", "/subjects/{subject}/versions/{version}/referencedby", this::referencedBy),
             new Endpoint("GET", "/schemas", this::schemas),
             new Endpoint("GET", "/schemas/types", _ -> SchemaJson.json(ParsedSchema.TYPES)),
             new Endpoint("GET", "/schemas/ids/{id}", this::schema),
@@ -71,16 +62,28 @@ public final class SchemaEndpoints {
             new Endpoint("GET", "/schemas/ids/{id}/versions", this::versionsOfSchema),
             new Endpoint("GET", "/schemas/guids/{guid}", this::schemaOfGuid),
             new Endpoint("GET", "/schemas/guids/{guid}/ids", this::idsOfGuid),
-            new Endpoint("POST", "/compatibility/subjects/{subject}/versions", this::test),
-            new Endpoint(
-                "POST", "/compatibility/subjects/{subject}/versions/{version}", this::testOne),
             new Endpoint("GET", "/contexts", this::contexts),
+            new Endpoint("DELETE", "/contexts/{context}", this::deleteContext),
+            new Endpoint("GET", "/v1/metadata/id", _ -> identity()),
+            new Endpoint("GET", "/v1/metadata/version", _ -> release()),
+            new Endpoint(
+                "GET",
+                "/v1/metadata/deployment",
+                _ -> SchemaJson.json(Map.of("attributes", List.of()))),
             // New serializers ask before anything else; there are none.
+            new Endpoint(
+                "GET", "/associations/subjects/{subject}", _ -> SchemaJson.json(List.of())),
+            new Endpoint(
+                "GET", "/associations/resources/{resource}", _ -> SchemaJson.json(List.of())),
             new Endpoint(
                 "GET",
                 "/associations/resources/{namespace}/{resource}",
                 _ -> SchemaJson.json(List.of())));
-    return Stream.concat(own, new SettingEndpoints(store, bodies).endpoints().stream())
+    return Stream.of(
+            own,
+            new SubjectEndpoints(store, bodies).endpoints(),
+            new SettingEndpoints(store, bodies).endpoints())
+        .flatMap(List::stream)
         .map(SchemaEndpoints::refusing)
         .toList();
   }
@@ -115,43 +118,19 @@ public final class SchemaEndpoints {
     };
   }
 
-  /** The schema as the client wants it written. */
-  private static String formatted(Exchange exchange, Registry registry, SchemaContent content) {
-    return exchange
-        .query("format")
-        .filter(format -> !format.isEmpty())
-        .map(format -> new Registration(registry).formatted(content, format))
-        .orElse(content.text());
-  }
-
   private CompletionStage<HttpResponse> read(Function<Registry, ?> question) {
     return store.get().read(question).thenApply(SchemaJson::response);
   }
 
-  /** Another format has the schema parsed. */
-  private <T> CompletionStage<T> ask(Exchange exchange, Function<Registry, T> question) {
-    return exchange.query("format").isPresent()
-        ? store.get().work(question)
-        : store.get().read(question);
-  }
-
-  private <T> CompletionStage<HttpResponse> change(
-      Function<Registry, Decision<T>> decide, Function<T, ?> answer) {
-    return store.get().change(decide).thenApply(done -> SchemaJson.response(answer.apply(done)));
-  }
-
-  // ---- subjects
+  // ---- lists
 
   private CompletionStage<HttpResponse> subjects(Exchange exchange) {
-    String prefix = SchemaRequest.prefix(exchange);
     return read(registry ->
         SchemaRequest.page(
             exchange,
             registry.subjects().keySet().stream()
-                .filter(each -> each.startsWith(prefix))
-                .filter(each -> isWanted(exchange, registry, each))
-                .filter(each -> SubjectRights.isVisible(exchange.client(), each)),
-            Integer.MAX_VALUE));
+                .filter(SchemaRequest.listed(exchange))
+                .filter(each -> isWanted(exchange, registry, each))));
   }
 
   private static boolean isWanted(Exchange exchange, Registry registry, String subject) {
@@ -161,133 +140,72 @@ public final class SchemaEndpoints {
         : isLive || SchemaRequest.flag(exchange, "deleted");
   }
 
-  private CompletionStage<HttpResponse> versions(Exchange exchange) {
-    String subject = SchemaRequest.subject(exchange, AclOperation.DESCRIBE);
-    return read(registry ->
-        SchemaRequest.page(
-            exchange,
-            registry.existing(subject, SchemaRequest.withDeleted(exchange)).stream()
-                .filter(each -> each.isDeleted() || !SchemaRequest.flag(exchange, "deletedOnly"))
-                .map(SchemaVersion::version),
-            Integer.MAX_VALUE));
-  }
-
-  private CompletionStage<HttpResponse> version(Exchange exchange) {
-    return version(
-        exchange,
-        (registry, version) ->
-            SchemaJson.response(
-                new SchemaJson(exchange)
-                    .version(version, formatted(exchange, registry, version.content()))));
-  }
-
-  /** The newest version whose metadata has every {@code key} with the {@code value} beside it. */
-  private CompletionStage<HttpResponse> withMetadata(Exchange exchange) {
-    String subject = SchemaRequest.subject(exchange, AclOperation.DESCRIBE);
-    List<String> keys = exchange.queryAll("key");
-    List<String> values = exchange.queryAll("value");
-    if (keys.size() != values.size()) {
-      throw HttpFailure.badRequest("each key in the query needs a value");
-    }
-    return ask(
-        exchange,
-        registry -> {
-          SchemaVersion version =
-              registry.withProperties(subject, keys, values, SchemaRequest.withDeleted(exchange));
-          return SchemaJson.response(
-              new SchemaJson(exchange)
-                  .version(version, formatted(exchange, registry, version.content())));
-        });
-  }
-
-  private CompletionStage<HttpResponse> versionText(Exchange exchange) {
-    return version(
-        exchange,
-        (registry, version) -> SchemaJson.text(formatted(exchange, registry, version.content())));
-  }
-
-  private CompletionStage<HttpResponse> referencedBy(Exchange exchange) {
-    return version(
-        exchange, (registry, version) -> SchemaJson.response(registry.referringTo(version)));
-  }
-
-  private CompletionStage<HttpResponse> version(
-      Exchange exchange, BiFunction<Registry, SchemaVersion, HttpResponse> answer) {
-    String subject = SchemaRequest.subject(exchange, AclOperation.DESCRIBE);
-    return ask(
-        exchange,
-        registry ->
-            answer.apply(
-                registry,
-                registry.version(
-                    subject, exchange.path("version"), SchemaRequest.withDeleted(exchange))));
-  }
-
-  private CompletionStage<HttpResponse> register(Exchange exchange) {
-    String subject = SchemaRequest.subject(exchange, AclOperation.WRITE);
-    return bodies
-        .object(exchange)
-        .thenApply(Sent::of)
-        .thenCompose(sent -> store.get().register(exchange.client(), subject, sent))
-        .thenApply(version -> SchemaJson.response(new SchemaJson(exchange).registered(version)));
-  }
-
-  private CompletionStage<HttpResponse> find(Exchange exchange) {
-    String subject = SchemaRequest.subject(exchange, AclOperation.DESCRIBE);
-    return bodies
-        .object(exchange)
-        .thenApply(Sent::of)
-        .thenCompose(sent ->
-            store
-                .get()
-                .work(registry ->
-                    new Registration(registry)
-                        .find(subject, sent, SchemaRequest.flag(exchange, "deleted"))))
-        .thenApply(version -> SchemaJson.response(new SchemaJson(exchange).version(version)));
-  }
-
-  private CompletionStage<HttpResponse> deleteSubject(Exchange exchange) {
-    String subject = SchemaRequest.subject(exchange, AclOperation.DELETE);
-    boolean forGood = SchemaRequest.flag(exchange, "permanent");
-    return change(
-        registry -> new Administration(registry).deleteSubject(subject, forGood),
-        Function.identity());
-  }
-
-  private CompletionStage<HttpResponse> deleteVersion(Exchange exchange) {
-    String subject = SchemaRequest.subject(exchange, AclOperation.DELETE);
-    String version = exchange.path("version");
-    boolean forGood = SchemaRequest.flag(exchange, "permanent");
-    return change(
-        registry -> new Administration(registry).deleteVersion(subject, version, forGood),
-        Function.identity());
-  }
-
-  // ---- schemas
-
   private CompletionStage<HttpResponse> schemas(Exchange exchange) {
-    String prefix = SchemaRequest.prefix(exchange);
     boolean latestOnly = SchemaRequest.flag(exchange, "latestOnly");
+    String ruleType = exchange.query("ruleType").orElse("");
+    Predicate<String> isListed = SchemaRequest.listed(exchange);
     SchemaJson json = new SchemaJson(exchange);
-    return read(registry ->
-        SchemaRequest.page(
-                exchange,
-                registry.subjects().keySet().stream()
-                    .filter(each -> each.startsWith(prefix))
-                    .filter(each -> SubjectRights.isVisible(exchange.client(), each))
-                    .map(each -> registry.versions(each, SchemaRequest.withDeleted(exchange)))
-                    .flatMap(
-                        each -> each.stream().skip(latestOnly ? Math.max(0, each.size() - 1) : 0)),
-                LISTED_MAX)
-            .stream()
-            .map(json::version)
-            .toList());
+    return read(registry -> {
+      Map<String, List<String>> aliases = aliases(exchange, registry);
+      Stream<SchemaVersion> versions =
+          registry.subjects().keySet().stream()
+              .filter(isListed.or(aliases::containsKey))
+              .map(each -> registry.versions(each, SchemaRequest.withDeleted(exchange)))
+              .flatMap(each -> each.stream().skip(latestOnly ? Math.max(0, each.size() - 1) : 0))
+              .filter(each -> ruleType.isEmpty() || hasRule(each.content(), ruleType));
+      return SchemaRequest.page(exchange, versions, LISTED_MAX).stream()
+          .map(each ->
+              aliases.containsKey(each.subject())
+                  ? json.version(each).putPOJO("aliases", aliases.get(each.subject()))
+                  : json.version(each))
+          .toList();
+    });
   }
 
-  /** A schema of the context that the query's subject is in. */
-  private static Registry.Known known(Exchange exchange, Registry registry) {
-    return visible(
-        exchange, registry, SchemaRequest.contextOfIds(exchange), exchange.pathInt("id"));
+  /** Those that the client asks for, by the subject that they stand for. */
+  private static Map<String, List<String>> aliases(Exchange exchange, Registry registry) {
+    return !SchemaRequest.flag(exchange, "aliases")
+        ? Map.of()
+        : registry.configs().keySet().stream()
+            .filter(SchemaRequest.listed(exchange))
+            .filter(each -> !registry.meant(each).equals(each))
+            .filter(each -> SubjectRights.isVisible(exchange.client(), registry.meant(each)))
+            .sorted()
+            .collect(Collectors.groupingBy(registry::meant));
+  }
+
+  private static boolean hasRule(SchemaContent content, String type) {
+    return Stream.ofNullable(content.ruleSet())
+        .flatMap(JsonNode::valueStream)
+        .flatMap(JsonNode::valueStream)
+        .anyMatch(rule -> rule.path("type").asText().equals(type));
+  }
+
+  // ---- schemas by id and GUID
+
+  /** What is said of a schema that was found in the context of a subject, which may be empty. */
+  private interface OfSchema {
+    HttpResponse answer(Registry registry, String subject, Registry.Known schema);
+  }
+
+  private CompletionStage<HttpResponse> byId(Exchange exchange, OfSchema then) {
+    int id = exchange.pathInt("id");
+    String named =
+        Subjects.within(SchemaRequest.context(exchange), exchange.query("subject").orElse(""));
+    return SchemaRequest.inAnyContext(
+        store.get(),
+        named,
+        each ->
+            SchemaRequest.ask(
+                store.get(),
+                exchange,
+                registry -> {
+                  String subject = registry.meant(each);
+                  return then.answer(
+                      registry,
+                      subject,
+                      visible(exchange, registry, Subjects.context(subject), id));
+                }));
   }
 
   private static Registry.Known visible(
@@ -312,7 +230,8 @@ public final class SchemaEndpoints {
   }
 
   private CompletionStage<HttpResponse> schemaOfGuid(Exchange exchange) {
-    return ask(
+    return SchemaRequest.ask(
+        store.get(),
         exchange,
         registry -> {
           Map.Entry<String, Integer> first =
@@ -320,7 +239,8 @@ public final class SchemaEndpoints {
           SchemaContent content =
               visible(exchange, registry, first.getKey(), first.getValue()).content();
           return SchemaJson.response(
-              new SchemaJson(exchange).schema(content, formatted(exchange, registry, content)));
+              new SchemaJson(exchange)
+                  .schema(content, SchemaRequest.formatted(exchange, registry, content)));
         });
   }
 
@@ -337,43 +257,56 @@ public final class SchemaEndpoints {
   }
 
   private CompletionStage<HttpResponse> schema(Exchange exchange) {
-    return ask(
+    return byId(
         exchange,
-        registry -> {
-          SchemaContent content = known(exchange, registry).content();
+        (registry, subject, schema) -> {
+          SchemaJson json = new SchemaJson(exchange);
           ObjectNode answer =
-              new SchemaJson(exchange).schema(content, formatted(exchange, registry, content));
+              json.schema(
+                  schema.content(), SchemaRequest.formatted(exchange, registry, schema.content()));
+          if (json.isNewClient() && SubjectRights.isVisible(exchange.client(), subject)) {
+            registry
+                .versionOf(subject, schema)
+                .ifPresent(found ->
+                    answer.put("subject", found.subject()).put("version", found.version()));
+          }
           if (SchemaRequest.flag(exchange, "fetchMaxId")) {
-            answer.put("maxId", registry.highestId(SchemaRequest.contextOfIds(exchange)));
+            answer.put("maxId", registry.highestId(Subjects.context(subject)));
           }
           return SchemaJson.response(answer);
         });
   }
 
   private CompletionStage<HttpResponse> schemaText(Exchange exchange) {
-    return ask(
+    return byId(
         exchange,
-        registry ->
-            SchemaJson.text(formatted(exchange, registry, known(exchange, registry).content())));
+        (registry, _, schema) ->
+            SchemaJson.text(SchemaRequest.formatted(exchange, registry, schema.content())));
   }
 
   private CompletionStage<HttpResponse> subjectsOfSchema(Exchange exchange) {
-    return read(
-        registry -> places(exchange, registry).map(SchemaVersion::subject).distinct().toList());
+    return ofPlaces(exchange, SchemaVersion::subject);
   }
 
   private CompletionStage<HttpResponse> versionsOfSchema(Exchange exchange) {
-    return read(registry -> {
-      ArrayNode answer = Answers.JSON.createArrayNode();
-      places(exchange, registry)
-          .forEach(each ->
-              answer.addObject().put("subject", each.subject()).put("version", each.version()));
-      return answer;
-    });
+    return ofPlaces(
+        exchange,
+        each -> Answers.object().put("subject", each.subject()).put("version", each.version()));
   }
 
-  private static Stream<SchemaVersion> places(Exchange exchange, Registry registry) {
-    return known(exchange, registry).places().stream()
+  private CompletionStage<HttpResponse> ofPlaces(
+      Exchange exchange, Function<SchemaVersion, ?> told) {
+    return byId(
+        exchange,
+        (registry, _, schema) ->
+            SchemaJson.response(
+                SchemaRequest.page(
+                    exchange, places(exchange, registry, schema).map(told).distinct())));
+  }
+
+  private static Stream<SchemaVersion> places(
+      Exchange exchange, Registry registry, Registry.Known schema) {
+    return schema.places().stream()
         .filter(each -> SubjectRights.isVisible(exchange.client(), each.subject()))
         .map(each -> registry.version(each.subject(), Integer.toString(each.version()), true))
         .filter(each -> !each.isDeleted() || SchemaRequest.flag(exchange, "deleted"))
@@ -381,52 +314,52 @@ public final class SchemaEndpoints {
             Comparator.comparing(SchemaVersion::subject).thenComparingInt(SchemaVersion::version));
   }
 
+  /** Those without subjects are told only to who may describe the cluster. */
   private CompletionStage<HttpResponse> contexts(Exchange exchange) {
-    return read(registry ->
-        Stream.concat(
-                Stream.of(Subjects.DEFAULT_CONTEXT),
-                registry.subjects().keySet().stream()
-                    .filter(each -> SubjectRights.isVisible(exchange.client(), each))
-                    .map(Subjects::context))
-            .distinct()
-            .sorted()
-            .toList());
+    String prefix = exchange.query("contextPrefix").orElse("");
+    return read(registry -> {
+      Stream<String> visible =
+          exchange.client().allowsOnCluster(AclOperation.DESCRIBE)
+              ? registry.contexts().keySet().stream()
+              : registry.subjects().keySet().stream()
+                  .filter(each -> SubjectRights.isVisible(exchange.client(), each))
+                  .map(Subjects::context);
+      return SchemaRequest.page(
+          exchange,
+          Stream.concat(Stream.of(Subjects.DEFAULT_CONTEXT), visible)
+              .filter(each -> each.startsWith(prefix))
+              .distinct()
+              .sorted());
+    });
   }
 
-  // ---- compatibility
-
-  private CompletionStage<HttpResponse> test(Exchange exchange) {
-    String subject = SchemaRequest.subject(exchange, AclOperation.DESCRIBE);
-    return test(
-        exchange, (registry, sent) -> new Registration(registry).incompatibilities(subject, sent));
+  private CompletionStage<HttpResponse> deleteContext(Exchange exchange) {
+    exchange.client().requireOnCluster(AclOperation.ALTER_CONFIGS);
+    String context = SchemaRequest.context(exchange);
+    return store
+        .get()
+        .change(registry -> new Administration(registry).deleteContext(context))
+        .thenApply(_ -> HttpResponse.create().withStatus(204));
   }
 
-  private CompletionStage<HttpResponse> testOne(Exchange exchange) {
-    String subject = SchemaRequest.subject(exchange, AclOperation.DESCRIBE);
-    String version = exchange.path("version");
-    return test(
-        exchange,
-        (registry, sent) -> {
-          if (version.equals("latest") && registry.latest(subject).isEmpty()) {
-            return List.of();
-          }
-          return new Registration(registry)
-              .incompatibilities(registry.version(subject, version, false), sent);
-        });
+  // ---- the registry itself
+
+  private CompletionStage<HttpResponse> identity() {
+    ObjectNode answer = Answers.object();
+    ObjectNode scope = answer.putObject("scope");
+    scope.putArray("path");
+    scope
+        .putObject("clusters")
+        .put("kafka-cluster", clusterId)
+        .put("schema-registry-cluster", "schema-registry");
+    return SchemaJson.json(answer);
   }
 
-  private CompletionStage<HttpResponse> test(
-      Exchange exchange, BiFunction<Registry, Sent, List<String>> reasons) {
-    return bodies
-        .object(exchange)
-        .thenApply(Sent::of)
-        .thenCompose(sent -> store.get().work(registry -> reasons.apply(registry, sent)))
-        .thenApply(found -> {
-          ObjectNode answer = Answers.object().put("is_compatible", found.isEmpty());
-          if (SchemaRequest.flag(exchange, "verbose")) {
-            answer.set("messages", Answers.JSON.valueToTree(found));
-          }
-          return SchemaJson.response(answer);
-        });
+  private static CompletionStage<HttpResponse> release() {
+    String version = SchemaEndpoints.class.getPackage().getImplementationVersion();
+    return SchemaJson.json(
+        Answers.object()
+            .put("version", version == null ? "unknown" : version)
+            .put("commitId", "unknown"));
   }
 }

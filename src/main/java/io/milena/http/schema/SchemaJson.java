@@ -12,6 +12,7 @@ import io.milena.schema.SchemaContent;
 import io.milena.schema.SchemaGuid;
 import io.milena.schema.SchemaReference;
 import io.milena.schema.SchemaVersion;
+import io.milena.schema.Subjects;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CompletionStage;
 
@@ -25,14 +26,21 @@ final class SchemaJson {
       ContentTypes.parse("application/vnd.schemaregistry.v1+json");
 
   private final boolean isNewClient;
+  private final boolean qualifiesReferences;
 
   SchemaJson(Exchange exchange) {
+    this.qualifiesReferences =
+        exchange.query("referenceFormat").filter("qualified"::equals).isPresent();
     this.isNewClient =
         exchange
             .request()
             .getHeader("Confluent-Accept-Unknown-Properties")
             .map(header -> header.value().equalsIgnoreCase("true"))
             .orElse(false);
+  }
+
+  boolean isNewClient() {
+    return isNewClient;
   }
 
   /** A version of a subject. */
@@ -60,11 +68,11 @@ final class SchemaJson {
   }
 
   /** What has been registered: its id is all that older clients know. */
-  ObjectNode registered(SchemaVersion version) {
+  ObjectNode registered(SchemaVersion version, String text) {
     ObjectNode json = Answers.object().put("id", version.id());
     if (isNewClient) {
       json.put("version", version.version());
-      describe(version.content(), version.content().text(), json);
+      describe(version.content(), text, json);
     }
     return json;
   }
@@ -92,7 +100,11 @@ final class SchemaJson {
         json.withArray("references")
             .addObject()
             .put("name", each.name())
-            .put("subject", each.subject())
+            .put(
+                "subject",
+                qualifiesReferences
+                    ? ":" + Subjects.context(each.subject()) + ":" + Subjects.plain(each.subject())
+                    : each.subject())
             .put("version", each.version());
       }
     }

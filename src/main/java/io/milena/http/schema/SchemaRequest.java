@@ -1,13 +1,23 @@
 package io.milena.http.schema;
 
 import io.milena.http.Exchange;
+import io.milena.schema.Registration;
+import io.milena.schema.Registry;
+import io.milena.schema.RegistryException;
+import io.milena.schema.SchemaContent;
 import io.milena.schema.Subjects;
+import io.milena.wire.schema.SchemaStore;
 import io.milena.wire.schema.SubjectRights;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.protocol.Errors;
 
 /** What requests to the registry have in common: contexts, rights and parameters. */
 public final class SchemaRequest {
@@ -32,14 +42,8 @@ public final class SchemaRequest {
     if (!path.next().equals(CONTEXTS) || !path.hasNext()) {
       return Subjects.DEFAULT_CONTEXT;
     }
-    String context = path.next();
+    String context = path.next().replaceAll("^:|:$", "");
     return context.startsWith(".") ? context : "." + context;
-  }
-
-  /** The context by whose ids the client goes. */
-  static String contextOfIds(Exchange exchange) {
-    return Subjects.context(
-        Subjects.within(context(exchange), exchange.query("subject").orElse("")));
   }
 
   /** The subject in the path, if the client has a right; without one all subjects are meant. */
@@ -64,7 +68,11 @@ public final class SchemaRequest {
     return flag(exchange, "deleted") || flag(exchange, "deletedOnly");
   }
 
-  /** Those that the client asks for: deleted ones only, and a part of what is left. */
+  /** The part of a list that the client asks for. */
+  static <T> List<T> page(Exchange exchange, Stream<T> all) {
+    return page(exchange, all, Integer.MAX_VALUE);
+  }
+
   static <T> List<T> page(Exchange exchange, Stream<T> all, int most) {
     long limit = exchange.queryLong("limit", -1, -1, Integer.MAX_VALUE);
     return all.skip(exchange.queryLong("offset", 0, 0, Integer.MAX_VALUE))
@@ -72,11 +80,55 @@ public final class SchemaRequest {
         .toList();
   }
 
-  /** {@code :*:} is every context, and {@code :.:} the default one. */
-  static String prefix(Exchange exchange) {
-    String prefix = exchange.query("subjectPrefix").orElse("");
-    return prefix.startsWith(":*:")
-        ? prefix.substring(3)
-        : Subjects.within(context(exchange), prefix);
+  /**
+   * Which subjects a list has. As a prefix, {@code :*:} is every context, and {@code :.:} the
+   * default one.
+   */
+  static Predicate<String> listed(Exchange exchange) {
+    String given = exchange.query("subjectPrefix").orElse("");
+    boolean isAnyContext =
+        given.startsWith(":*:")
+            || (given.isEmpty() && context(exchange).equals(Subjects.DEFAULT_CONTEXT));
+    String prefix =
+        given.startsWith(":*:") ? given.substring(3) : Subjects.within(context(exchange), given);
+    return subject ->
+        (isAnyContext || Subjects.context(subject).equals(Subjects.context(prefix)))
+            && Subjects.plain(subject).startsWith(Subjects.plain(prefix))
+            && SubjectRights.isVisible(exchange.client(), subject);
+  }
+
+  /** The schema as the client wants it written. */
+  static String formatted(Exchange exchange, Registry registry, SchemaContent content) {
+    return exchange
+        .query("format")
+        .filter(format -> !format.isEmpty())
+        .map(format -> new Registration(registry).formatted(content, format))
+        .orElse(content.text());
+  }
+
+  /** Asks from memory, unless another format has the schema parsed. */
+  static <T> CompletionStage<T> ask(
+      SchemaStore store, Exchange exchange, Function<Registry, T> question) {
+    return exchange.query("format").isPresent() ? store.work(question) : store.read(question);
+  }
+
+  /**
+   * Asks about a subject; where the default context lacks what is asked for, the same name is tried
+   * in the others.
+   */
+  static <T> CompletionStage<T> inAnyContext(
+      SchemaStore store, String subject, Function<String, CompletionStage<T>> ask) {
+    return ask.apply(subject)
+        .exceptionallyCompose(failure -> {
+          CompletionStage<T> found = CompletableFuture.failedFuture(failure);
+          if (Errors.maybeUnwrapException(failure) instanceof RegistryException missing
+              && missing.status() == 404
+              && missing.code() != RegistryException.VERSION_NOT_FOUND) {
+            for (String each : store.known().namesakes(subject).toList()) {
+              found = found.exceptionallyCompose(_ -> ask.apply(each));
+            }
+          }
+          return found;
+        });
   }
 }

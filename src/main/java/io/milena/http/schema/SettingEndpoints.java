@@ -9,6 +9,7 @@ import io.milena.schema.Administration;
 import io.milena.schema.Decision;
 import io.milena.schema.Registry;
 import io.milena.schema.RegistryException;
+import io.milena.schema.SubjectConfig;
 import io.milena.schema.Subjects;
 import io.milena.wire.schema.SchemaStore;
 import java.util.List;
@@ -17,7 +18,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.kafka.common.acl.AclOperation;
 
-/** Compatibility levels and modes, of single subjects and of all. */
+/** Settings and modes, of single subjects and of all. */
 final class SettingEndpoints {
 
   private final Supplier<SchemaStore> store;
@@ -38,6 +39,7 @@ final class SettingEndpoints {
         new Endpoint("DELETE", "/config/{subject}", this::deleteCompatibility),
         new Endpoint("GET", "/mode", this::mode),
         new Endpoint("PUT", "/mode", this::setMode),
+        new Endpoint("DELETE", "/mode", this::deleteMode),
         new Endpoint("GET", "/mode/{subject}", this::mode),
         new Endpoint("PUT", "/mode/{subject}", this::setMode),
         new Endpoint("DELETE", "/mode/{subject}", this::deleteMode));
@@ -57,19 +59,15 @@ final class SettingEndpoints {
     boolean isAny =
         Subjects.plain(subject).isEmpty() || SchemaRequest.flag(exchange, "defaultToGlobal");
     return read(registry ->
-        Answers.object()
-            .put(
-                "compatibilityLevel",
-                (isAny
-                        ? registry.compatibility(subject)
-                        : registry
-                            .ownCompatibility(subject)
-                            .orElseThrow(() ->
-                                new RegistryException(
-                                    RegistryException.NO_OWN_COMPATIBILITY,
-                                    "Subject '%s' does not have subject-level compatibility configured"
-                                        .formatted(subject))))
-                    .name()));
+        (isAny
+                ? SubjectConfig.of(registry, subject)
+                : SubjectConfig.own(registry, subject)
+                    .orElseThrow(() ->
+                        new RegistryException(
+                            RegistryException.NO_OWN_COMPATIBILITY,
+                            "Subject '%s' does not have subject-level compatibility configured"
+                                .formatted(subject))))
+            .json());
   }
 
   private CompletionStage<HttpResponse> setCompatibility(Exchange exchange) {
@@ -79,16 +77,14 @@ final class SettingEndpoints {
         .thenCompose(body ->
             change(
                 registry ->
-                    new Administration(registry)
-                        .setCompatibility(subject, body.path("compatibility").asText()),
-                level -> Answers.object().put("compatibility", level.name())));
+                    new Administration(registry).configure(subject, SubjectConfig.sent(body)),
+                SubjectConfig::asSent));
   }
 
   private CompletionStage<HttpResponse> deleteCompatibility(Exchange exchange) {
     String subject = SchemaRequest.subject(exchange, AclOperation.ALTER_CONFIGS);
     return change(
-        registry -> new Administration(registry).deleteCompatibility(subject),
-        level -> Answers.object().put("compatibilityLevel", level.name()));
+        registry -> new Administration(registry).deleteConfig(subject), SubjectConfig::json);
   }
 
   private CompletionStage<HttpResponse> mode(Exchange exchange) {
@@ -127,7 +123,9 @@ final class SettingEndpoints {
   private CompletionStage<HttpResponse> deleteMode(Exchange exchange) {
     String subject = SchemaRequest.subject(exchange, AclOperation.ALTER_CONFIGS);
     return change(
-        registry -> new Administration(registry).deleteMode(subject),
+        registry ->
+            new Administration(registry)
+                .deleteMode(subject, SchemaRequest.flag(exchange, "recursive")),
         mode -> Answers.object().put("mode", mode.name()));
   }
 }

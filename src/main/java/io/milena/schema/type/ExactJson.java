@@ -51,6 +51,17 @@ public final class ExactJson {
     }
   }
 
+  /** With the fields of all objects by their names. */
+  static String sorted(String json) {
+    try {
+      return JSON.writer()
+          .with(JsonNodeFeature.WRITE_PROPERTIES_SORTED)
+          .writeValueAsString(read(json));
+    } catch (JsonProcessingException _) {
+      return json; // Avro's parser takes more than this one.
+    }
+  }
+
   /** Whether a text is a number that is cheap to compute with. */
   public static boolean isModestNumber(String text) {
     try {

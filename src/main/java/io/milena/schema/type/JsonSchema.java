@@ -2,8 +2,7 @@ package io.milena.schema.type;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.SerializationFeature;
-import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.node.MissingNode;
 import java.net.URI;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
@@ -19,9 +18,6 @@ import java.util.Set;
  */
 public record JsonSchema(JsonNode root, String text, List<JsonSchema.Document> referred)
     implements ParsedSchema {
-
-  private static final JsonMapper JSON =
-      JsonMapper.builder().enable(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS).build();
 
   private static final Set<String> TYPES =
       Set.of("string", "number", "integer", "object", "array", "boolean", "null");
@@ -71,6 +67,7 @@ public record JsonSchema(JsonNode root, String text, List<JsonSchema.Document> r
     JsonSchema schema = new JsonSchema(root, root.toString(), List.copyOf(documents));
     if (isNew) {
       schema.check(root, "#");
+      MetaSchemas.check(root);
     }
     return schema;
   }
@@ -224,20 +221,26 @@ public record JsonSchema(JsonNode root, String text, List<JsonSchema.Document> r
         return each;
       }
     }
-    return JSON.missingNode();
+    return MissingNode.getInstance();
   }
 
   @Override
   public String whole() {
-    try {
-      return JSON.writeValueAsString(JSON.treeToValue(root, Object.class)) + referred;
-    } catch (JsonProcessingException impossible) {
-      throw new IllegalStateException(impossible);
-    }
+    return normalized() + referred;
+  }
+
+  @Override
+  public String normalized() {
+    return ExactJson.sorted(text);
   }
 
   @Override
   public List<String> incompatibilities(ParsedSchema writer) {
-    return new JsonSchemaComparison((JsonSchema) writer, this).differences();
+    return new JsonSchemaComparison((JsonSchema) writer, this, false).differences();
+  }
+
+  @Override
+  public List<String> lenientIncompatibilities(ParsedSchema writer) {
+    return new JsonSchemaComparison((JsonSchema) writer, this, true).differences();
   }
 }

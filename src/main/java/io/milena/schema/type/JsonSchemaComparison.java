@@ -2,10 +2,8 @@ package io.milena.schema.type;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.BooleanNode;
-import com.google.re2j.Pattern;
-import com.google.re2j.PatternSyntaxException;
+import com.networknt.schema.JsonSchemaException;
 import io.milena.schema.type.JsonSchema.Part;
-import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -28,6 +26,8 @@ final class JsonSchemaComparison {
 
   /** Pairs of demands that are looked at: some can be built for which it would never end. */
   private static final int STEPS_MAX = 20_000;
+
+  private static final int DIFFERENCES_MAX = 50;
 
   private static final String TOO_INTRICATE = "the schemas are too intricate to be compared";
 
@@ -55,6 +55,8 @@ final class JsonSchemaComparison {
 
   private final JsonSchema writer;
   private final JsonSchema reader;
+  private final boolean isLenient;
+  private final LinearPatterns expressions = new LinearPatterns();
 
   /**
    * What was found for a pair; nothing while it is looked at, as schemas may contain themselves.
@@ -90,7 +92,8 @@ final class JsonSchemaComparison {
   /** One of these has to hold: a single one is a schema's own keywords. */
   private record Demand(List<Part> choices, boolean isChoice) {}
 
-  JsonSchemaComparison(JsonSchema writer, JsonSchema reader) {
+  JsonSchemaComparison(JsonSchema writer, JsonSchema reader, boolean isLenient) {
+    this.isLenient = isLenient;
     this.writer = writer;
     this.reader = reader;
   }
@@ -99,7 +102,7 @@ final class JsonSchemaComparison {
   List<String> differences() {
     try {
       return compare(writer.start(), reader.start(), "#");
-    } catch (StackOverflowError _) {
+    } catch (StackOverflowError | JsonSchemaException _) {
       return List.of(TOO_INTRICATE);
     }
   }
@@ -107,7 +110,7 @@ final class JsonSchemaComparison {
   private JsonSchemaComparison reversed() {
     JsonSchemaComparison other = reversed;
     if (other == null) {
-      other = new JsonSchemaComparison(reader, writer);
+      other = new JsonSchemaComparison(reader, writer, isLenient);
       other.reversed = this;
       reversed = other;
     }
@@ -131,8 +134,10 @@ final class JsonSchemaComparison {
     for (Demand demand : demands(to, reader)) {
       differences.addAll(follows(given, demand, path));
     }
-    known.put(pair, differences);
-    return differences;
+    // Parts that are used twice would double them at each level.
+    List<String> first = differences.stream().limit(DIFFERENCES_MAX).toList();
+    known.put(pair, first);
+    return first;
   }
 
   private static boolean isTrue(JsonNode schema) {
@@ -444,33 +449,25 @@ final class JsonSchemaComparison {
       if (found.isEmpty()) {
         return;
       }
-      if (!given.path("properties").has(name) && isTrue(before.schema())) {
-        differences.add(place + ": it is new, but any value may have been written under this name");
-      } else {
+      if (given.path("properties").has(name) || !isTrue(before.schema())) {
         differences.addAll(found);
+      } else if (!isLenient) {
+        differences.add(place + ": it is new, but any value may have been written under this name");
       }
     }
 
-    private static Part property(Part object, String name) {
+    private Part property(Part object, String name) {
       JsonNode own = object.schema().path("properties").path(name);
       if (!own.isMissingNode()) {
         return new Part(own, object.document());
       }
       for (Map.Entry<String, JsonNode> each :
           object.schema().path("patternProperties").properties()) {
-        if (matches(each.getKey(), name)) {
+        if (expressions.getRegularExpression(each.getKey()).matches(name)) {
           return new Part(each.getValue(), object.document());
         }
       }
       return others(object);
-    }
-
-    private static boolean matches(String pattern, String name) {
-      try {
-        return Pattern.compile(pattern).matcher(name).find();
-      } catch (PatternSyntaxException _) {
-        return false;
-      }
     }
 
     private static Part ofPattern(Part object, String pattern) {
@@ -485,34 +482,6 @@ final class JsonSchemaComparison {
 
     private static Part part(Part whole, String keyword) {
       return new Part(whole.schema().get(keyword), whole.document());
-    }
-  }
-
-  /**
-   * The largest or smallest number that is allowed; drafts up to 4 say by a truth value whether it
-   * is itself.
-   */
-  private record Bound(BigDecimal value, boolean isExclusive) {
-
-    static Optional<Bound> of(JsonNode schema, String inclusive, String exclusive, int sign) {
-      JsonNode including = schema.path(inclusive);
-      JsonNode excluding = schema.path(exclusive);
-      Optional<Bound> one =
-          including.isNumber()
-              ? Optional.of(
-                  new Bound(
-                      including.decimalValue(), excluding.asBoolean() && excluding.isBoolean()))
-              : Optional.empty();
-      if (!excluding.isNumber()) {
-        return one;
-      }
-      Bound other = new Bound(excluding.decimalValue(), true);
-      return Optional.of(one.filter(each -> each.isWithin(other, sign)).orElse(other));
-    }
-
-    boolean isWithin(Bound limit, int sign) {
-      int order = sign * value.compareTo(limit.value);
-      return order < 0 || (order == 0 && (isExclusive || !limit.isExclusive));
     }
   }
 }

@@ -32,6 +32,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class JsonValidator {
 
+  /** How a fault begins that is not known to be the value's. */
+  static final String UNDECIDED = "it cannot be validated by this schema: ";
+
   /** Alternatives that failed, and annotations, for one value: the library keeps them all. */
   private static final int NOTES_MAX = 200_000;
 
@@ -113,9 +116,9 @@ public final class JsonValidator {
           .findFirst()
           .map(ValidationMessage::getMessage);
     } catch (StackOverflowError _) {
-      return Optional.of("it cannot be validated by this schema: it is nested too deeply");
+      return Optional.of(UNDECIDED + "it is nested too deeply");
     } catch (RuntimeException wrong) {
-      return Optional.of("it cannot be validated by this schema: " + wrong.getMessage());
+      return Optional.of(UNDECIDED + wrong.getMessage());
     }
   }
 

@@ -27,6 +27,9 @@ public sealed interface ParsedSchema permits AvroSchema, JsonSchema, ProtobufSch
       };
     } catch (StackOverflowError _) {
       throw new InvalidSchemaException("it is nested too deeply");
+    } catch (RuntimeException wrong) {
+      // The libraries have no exception of their own for all that a stranger's text can be.
+      throw new InvalidSchemaException(String.valueOf(wrong.getMessage()));
     }
   }
 
@@ -43,6 +46,9 @@ public sealed interface ParsedSchema permits AvroSchema, JsonSchema, ProtobufSch
     return text();
   }
 
+  /** Its text with all in one order whose order means nothing. */
+  String normalized();
+
   /** The same for two schemas of a type that differ only in where, or how, their parts stand. */
   String whole();
 
@@ -51,4 +57,11 @@ public sealed interface ParsedSchema permits AvroSchema, JsonSchema, ProtobufSch
    * if they do.
    */
   List<String> incompatibilities(ParsedSchema writer);
+
+  /**
+   * The same, taking it that open JSON Schemas were not used for properties that they did not name.
+   */
+  default List<String> lenientIncompatibilities(ParsedSchema writer) {
+    return incompatibilities(writer);
+  }
 }

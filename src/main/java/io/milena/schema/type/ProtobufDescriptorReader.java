@@ -1,307 +1,279 @@
 package io.milena.schema.type;
 
-import java.nio.BufferUnderflowException;
-import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
-import java.nio.charset.StandardCharsets;
+import com.google.protobuf.DescriptorProtos.DescriptorProto;
+import com.google.protobuf.DescriptorProtos.EnumDescriptorProto;
+import com.google.protobuf.DescriptorProtos.EnumValueDescriptorProto;
+import com.google.protobuf.DescriptorProtos.FieldDescriptorProto;
+import com.google.protobuf.DescriptorProtos.FileDescriptorProto;
+import com.google.protobuf.DescriptorProtos.MethodDescriptorProto;
+import com.google.protobuf.DescriptorProtos.ServiceDescriptorProto;
+import com.google.protobuf.ExtensionRegistry;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Message;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
-/** Writes a FileDescriptorProto out as the text of a Protobuf file. */
+/**
+ * Writes a descriptor out as the text of a Protobuf file. Messages keep their order, by which
+ * records name them.
+ */
 final class ProtobufDescriptorReader {
 
-  private static final int DEEP_MAX = 100;
-
   private final StringBuilder out = new StringBuilder();
-  private final String scope;
-  private final boolean isProto3;
+  private final FileDescriptorProto file;
+  private final boolean isSorted;
 
-  /** A message's fields by number: numbers, and the bytes of everything else. */
-  private record Fields(Map<Integer, List<Object>> values) {
+  /** Of the messages that are being written: they hide other types of the same name. */
+  private final ArrayDeque<Set<String>> nestedNames = new ArrayDeque<>();
 
-    static Fields of(ByteBuffer in) throws InvalidSchemaException {
-      in.order(ByteOrder.LITTLE_ENDIAN);
-      Map<Integer, List<Object>> values = new HashMap<>();
-      try {
-        while (in.hasRemaining()) {
-          int tag = (int) varint(in);
-          Object value =
-              switch (tag & 7) {
-                case 0 -> varint(in);
-                case 1 -> in.getLong();
-                case 2 -> bytes(in);
-                case 5 -> (long) in.getInt();
-                default -> throw new InvalidSchemaException("it is neither text nor a descriptor");
-              };
-          values.computeIfAbsent(tag >>> 3, _ -> new ArrayList<>()).add(value);
-        }
-      } catch (BufferUnderflowException | IndexOutOfBoundsException _) {
-        throw new InvalidSchemaException("it is neither text nor a descriptor");
-      }
-      return new Fields(values);
-    }
+  private int depth;
 
-    private static ByteBuffer bytes(ByteBuffer in) {
-      int size = (int) varint(in);
-      ByteBuffer bytes = in.slice(in.position(), size);
-      in.position(in.position() + size);
-      return bytes;
-    }
-
-    private static long varint(ByteBuffer in) {
-      long value = 0;
-      for (int shift = 0; shift < Long.SIZE; shift += 7) {
-        byte next = in.get();
-        value |= (next & 0x7fL) << shift;
-        if (next >= 0) {
-          return value;
-        }
-      }
-      throw new BufferUnderflowException();
-    }
-
-    boolean has(int number) {
-      return values.containsKey(number);
-    }
-
-    int number(int number) {
-      return values.getOrDefault(number, List.of(0L)).getLast() instanceof Long value
-          ? value.intValue()
-          : 0;
-    }
-
-    String text(int number) {
-      List<String> all = texts(number);
-      return all.isEmpty() ? "" : all.getLast();
-    }
-
-    List<String> texts(int number) {
-      return values.getOrDefault(number, List.of()).stream()
-          .filter(ByteBuffer.class::isInstance)
-          .map(each -> StandardCharsets.UTF_8.decode(((ByteBuffer) each).duplicate()).toString())
-          .toList();
-    }
-
-    List<Fields> messages(int number) throws InvalidSchemaException {
-      List<Fields> messages = new ArrayList<>();
-      for (Object each : values.getOrDefault(number, List.of())) {
-        if (each instanceof ByteBuffer bytes) {
-          messages.add(of(bytes.duplicate()));
-        }
-      }
-      return messages;
-    }
+  private ProtobufDescriptorReader(FileDescriptorProto file, boolean isSorted) {
+    this.file = file;
+    this.isSorted = isSorted;
   }
 
-  private ProtobufDescriptorReader(String scope, boolean isProto3) {
-    this.scope = scope;
-    this.isProto3 = isProto3;
+  /**
+   * @param declared custom options; others are left out
+   */
+  static String text(byte[] descriptor, ExtensionRegistry declared) throws InvalidSchemaException {
+    try {
+      FileDescriptorProto file = FileDescriptorProto.parseFrom(descriptor, declared);
+      if (file.hasEdition() && !file.getSyntax().startsWith("proto")) {
+        throw new InvalidSchemaException("it is of an edition: proto2 and proto3 are known here");
+      }
+      if (file.hasName() || file.getMessageTypeCount() + file.getEnumTypeCount() > 0) {
+        return new ProtobufDescriptorReader(file, false).file();
+      }
+    } catch (InvalidProtocolBufferException _) {
+      // Said below.
+    }
+    throw new InvalidSchemaException("it is neither text nor a descriptor");
   }
 
-  /** The text of a file. */
-  static String text(byte[] descriptor) throws InvalidSchemaException {
-    Fields file = Fields.of(ByteBuffer.wrap(descriptor));
-    if (!file.has(1) && !file.has(4) && !file.has(5)) {
-      throw new InvalidSchemaException("it is neither text nor a descriptor");
-    }
-    String syntax = file.text(12).isEmpty() ? "proto2" : file.text(12);
-    if (!syntax.startsWith("proto")) {
-      throw new InvalidSchemaException("files of an edition can only be sent as text");
-    }
-    String scope = file.text(2);
-    ProtobufDescriptorReader reader = new ProtobufDescriptorReader(scope, syntax.equals("proto3"));
-    reader.file(file, syntax);
-    return reader.out.toString();
+  /** With imports by their names, and fields by their numbers. */
+  static String sorted(FileDescriptorProto file) {
+    return new ProtobufDescriptorReader(file, true).file();
   }
 
-  private void line(int depth, String text) {
+  private void line(String text) {
     out.repeat("  ", depth).append(text).append('\n');
   }
 
-  private void file(Fields file, String syntax) throws InvalidSchemaException {
-    line(0, "syntax = \"%s\";".formatted(syntax));
-    if (!scope.isEmpty()) {
-      line(0, "package %s;".formatted(scope));
-    }
-    for (String each : file.texts(3)) {
-      line(0, "import \"%s\";".formatted(each));
-    }
-    for (Fields options : file.messages(8)) {
-      ProtobufDescriptors.FILE_TEXTS.entrySet().stream()
-          .filter(each -> options.has(each.getValue()))
-          .sorted(Map.Entry.comparingByValue())
-          .forEach(each ->
-              line(
-                  0,
-                  "option %s = %s;"
-                      .formatted(each.getKey(), quoted(options.text(each.getValue())))));
-      if (options.number(ProtobufDescriptors.JAVA_MULTIPLE_FILES) != 0) {
-        line(0, "option java_multiple_files = true;");
-      }
-    }
-    for (Fields each : file.messages(4)) {
-      message(each, 0);
-    }
-    for (Fields each : file.messages(5)) {
-      enumeration(each, 0);
-    }
-    for (Fields each : file.messages(6)) {
-      service(each);
-    }
+  private void open(String head) {
+    line(head + " {");
+    depth++;
   }
 
-  private static String quoted(String text) {
-    return '"' + text.replace("\\", "\\\\").replace("\"", "\\\"") + '"';
+  private void close() {
+    depth--;
+    line("}");
   }
 
-  private void message(Fields message, int depth) throws InvalidSchemaException {
-    if (depth > DEEP_MAX) {
-      throw new InvalidSchemaException("it is nested too deeply");
+  private void options(Message options) {
+    ProtobufOptions.texts(options).forEach(each -> line("option " + each + ";"));
+  }
+
+  private static String bracketed(List<String> options) {
+    return options.isEmpty() ? ";" : " [" + String.join(", ", options) + "];";
+  }
+
+  private String file() {
+    line("syntax = \"%s\";".formatted(file.getSyntax().isEmpty() ? "proto2" : file.getSyntax()));
+    if (!file.getPackage().isEmpty()) {
+      line("package %s;".formatted(file.getPackage()));
     }
-    line(depth, "message %s {".formatted(message.text(1)));
-    reserved(message.messages(9), message.texts(10), 1, depth + 1);
-    Map<String, Fields> maps = new HashMap<>();
-    for (Fields each : message.messages(3)) {
-      List<Fields> options = each.messages(7);
-      if (!options.isEmpty() && options.getLast().number(7) != 0) {
-        maps.put(each.text(1), each);
+    Set<Integer> passedOn = Set.copyOf(file.getPublicDependencyList());
+    Stream<String> imports =
+        IntStream.range(0, file.getDependencyCount())
+            .mapToObj(i ->
+                "import %s\"%s\";"
+                    .formatted(passedOn.contains(i) ? "public " : "", file.getDependency(i)));
+    (isSorted ? imports.sorted() : imports).forEach(this::line);
+    options(file.getOptions());
+    file.getMessageTypeList().forEach(this::message);
+    file.getEnumTypeList().forEach(this::enumeration);
+    file.getExtensionList().forEach(this::extension);
+    file.getServiceList().forEach(this::service);
+    return out.toString();
+  }
+
+  private void message(DescriptorProto message) {
+    open("message " + message.getName());
+    nestedNames.push(
+        Stream.concat(
+                message.getNestedTypeList().stream().map(DescriptorProto::getName),
+                message.getEnumTypeList().stream().map(EnumDescriptorProto::getName))
+            .collect(Collectors.toSet()));
+    options(message.getOptions());
+    message
+        .getReservedRangeList()
+        .forEach(each -> range("reserved", each.getStart(), each.getEnd() - 1));
+    message.getReservedNameList().forEach(this::reserved);
+    message
+        .getExtensionRangeList()
+        .forEach(each -> range("extensions", each.getStart(), each.getEnd() - 1));
+    members(message);
+    message.getExtensionList().forEach(this::extension);
+    nestedNames.pop();
+    close();
+  }
+
+  private void members(DescriptorProto message) {
+    List<FieldDescriptorProto> fields = new ArrayList<>(message.getFieldList());
+    if (isSorted) {
+      fields.sort(Comparator.comparingInt(FieldDescriptorProto::getNumber));
+    }
+    Map<String, DescriptorProto> entries = new HashMap<>();
+    message.getNestedTypeList().stream()
+        .filter(ProtobufDescriptorReader::isMapEntry)
+        .forEach(each -> entries.put(each.getName(), each));
+    Iterator<DescriptorProto> nested = message.getNestedTypeList().iterator();
+    upToMapEntry(nested);
+    message.getEnumTypeList().forEach(this::enumeration);
+    Map<Integer, List<FieldDescriptorProto>> choices = new LinkedHashMap<>();
+    for (FieldDescriptorProto each : fields) {
+      DescriptorProto entry =
+          entries.get(each.getTypeName().substring(each.getTypeName().lastIndexOf('.') + 1));
+      // An optional field of proto3 has a choice of its own, which nobody sees.
+      if (each.hasOneofIndex() && !each.getProto3Optional()) {
+        choices.computeIfAbsent(each.getOneofIndex(), _ -> new ArrayList<>()).add(each);
+      } else if (entry == null) {
+        field(label(each) + type(each), each);
       } else {
-        message(each, depth + 1);
+        field("map<%s, %s>".formatted(type(entry.getField(0)), type(entry.getField(1))), each);
+        upToMapEntry(nested);
       }
     }
-    for (Fields each : message.messages(4)) {
-      enumeration(each, depth + 1);
+    while (nested.hasNext()) {
+      upToMapEntry(nested);
     }
-    List<Fields> choices = message.messages(8);
-    List<Fields> fields = message.messages(2);
-    for (Fields field : fields) {
-      if (!isChosen(field)) {
-        field(field, maps, depth + 1);
-      }
-    }
-    for (int i = 0; i < choices.size(); i++) {
-      int choice = i;
-      List<Fields> members =
-          fields.stream().filter(each -> isChosen(each) && each.number(9) == choice).toList();
-      if (!members.isEmpty()) {
-        line(depth + 1, "oneof %s {".formatted(choices.get(i).text(1)));
-        for (Fields member : members) {
-          field(member, maps, depth + 2);
-        }
-        line(depth + 1, "}");
-      }
-    }
-    line(depth, "}");
+    choices.forEach((index, members) -> {
+      open("oneof " + message.getOneofDecl(index).getName());
+      options(message.getOneofDecl(index).getOptions());
+      members.forEach(each -> field(type(each), each));
+      close();
+    });
   }
 
-  /** An optional field of proto3 has a choice of its own, which nobody sees. */
-  private static boolean isChosen(Fields field) {
-    return field.has(9) && field.number(17) == 0;
+  private static boolean isMapEntry(DescriptorProto message) {
+    return message.getOptions().getMapEntry();
   }
 
-  private void reserved(List<Fields> ranges, List<String> names, int beyond, int depth) {
-    for (Fields each : ranges) {
-      int last = each.number(2) - beyond;
-      line(
-          depth,
-          (each.number(1) == last ? "reserved %d;" : "reserved %d to %d;")
-              .formatted(each.number(1), last));
-    }
-    for (String each : names) {
-      line(depth, "reserved \"%s\";".formatted(each));
+  private void upToMapEntry(Iterator<DescriptorProto> nested) {
+    while (nested.hasNext()) {
+      DescriptorProto next = nested.next();
+      if (isMapEntry(next)) {
+        return;
+      }
+      message(next);
     }
   }
 
-  private void field(Fields field, Map<String, Fields> maps, int depth)
-      throws InvalidSchemaException {
-    String typeName = field.text(6);
-    Fields entry = maps.get(typeName.substring(typeName.lastIndexOf('.') + 1));
-    String label =
-        switch (field.number(4)) {
-          case ProtobufDescriptors.REQUIRED -> "required ";
-          case ProtobufDescriptors.REPEATED -> entry == null ? "repeated " : "";
-          default -> isChosen(field) || (isProto3 && field.number(17) == 0) ? "" : "optional ";
-        };
-    String type = type(field);
-    if (entry != null) {
-      List<Fields> keyAndValue = entry.messages(2);
-      if (keyAndValue.size() != 2) {
-        throw new InvalidSchemaException("the map " + field.text(1) + " has no key and value");
-      }
-      type = "map<%s, %s>".formatted(type(keyAndValue.getFirst()), type(keyAndValue.getLast()));
-    }
+  private void range(String keyword, int first, int last) {
+    line(keyword + " " + first + (first == last ? "" : " to " + last) + ";");
+  }
+
+  private void reserved(String name) {
+    line("reserved \"%s\";".formatted(name));
+  }
+
+  private void extension(FieldDescriptorProto field) {
+    open("extend " + relative(field.getExtendee()));
+    field(label(field) + type(field), field);
+    close();
+  }
+
+  private String label(FieldDescriptorProto field) {
+    return switch (field.getLabel()) {
+      case LABEL_REQUIRED -> "required ";
+      case LABEL_REPEATED -> "repeated ";
+      case LABEL_OPTIONAL ->
+          file.getSyntax().equals("proto3") && !field.getProto3Optional() ? "" : "optional ";
+    };
+  }
+
+  private void field(String type, FieldDescriptorProto field) {
     List<String> options = new ArrayList<>();
-    if (field.has(7)) {
-      boolean isText = type.equals("string") || type.equals("bytes");
-      options.add("default = " + (isText ? quoted(field.text(7)) : field.text(7)));
+    if (field.hasDefaultValue()) {
+      boolean isText =
+          field.getType() == FieldDescriptorProto.Type.TYPE_STRING
+              || field.getType() == FieldDescriptorProto.Type.TYPE_BYTES;
+      options.add(
+          "default = "
+              + (isText
+                  ? ProtobufOptions.quoted(field.getDefaultValue())
+                  : field.getDefaultValue()));
     }
-    for (Fields each : field.messages(8)) {
-      if (each.has(2)) {
-        options.add("packed = " + (each.number(2) != 0));
-      }
-      if (each.number(3) != 0) {
-        options.add("deprecated = true");
-      }
+    if (field.hasJsonName()
+        && !field.getJsonName().equals(ProtobufDescriptorWriter.jsonName(field.getName()))) {
+      options.add("json_name = " + ProtobufOptions.quoted(field.getJsonName()));
     }
-    line(
-        depth,
-        "%s%s %s = %d%s;"
-            .formatted(
-                label,
-                type,
-                field.text(1),
-                field.number(3),
-                options.isEmpty() ? "" : " [" + String.join(", ", options) + "]"));
+    options.addAll(ProtobufOptions.texts(field.getOptions()));
+    line(type + " " + field.getName() + " = " + field.getNumber() + bracketed(options));
   }
 
-  private String type(Fields field) throws InvalidSchemaException {
-    int type = field.number(5);
-    if (type == ProtobufDescriptors.MESSAGE || type == ProtobufDescriptors.ENUM) {
-      return relative(field.text(6));
+  private String type(FieldDescriptorProto field) {
+    if (field.getType() == FieldDescriptorProto.Type.TYPE_GROUP) {
+      throw new IllegalArgumentException(field.getName() + " is a group: send the file as text");
     }
-    if (type < 1 || type > ProtobufDescriptors.TYPES.size() || type == 10) {
-      throw new InvalidSchemaException("%s is of the type %d".formatted(field.text(1), type));
-    }
-    return ProtobufDescriptors.TYPES.get(type - 1);
+    return field.hasTypeName()
+        ? relative(field.getTypeName())
+        : field.getType().name().substring("TYPE_".length()).toLowerCase(Locale.ROOT);
   }
 
   /** As people write it. */
   private String relative(String name) {
-    String prefix = "." + scope + ".";
-    return !scope.isEmpty() && name.startsWith(prefix)
-        ? name.substring(prefix.length())
-        : name.replaceFirst("^\\.", "");
+    String prefix = "." + file.getPackage() + ".";
+    String shorter =
+        name.startsWith(prefix) ? name.substring(prefix.length()) : name.replaceFirst("^\\.", "");
+    String first = shorter.split("\\.", 2)[0];
+    return nestedNames.stream().anyMatch(each -> each.contains(first)) ? name : shorter;
   }
 
-  private void enumeration(Fields enumeration, int depth) throws InvalidSchemaException {
-    line(depth, "enum %s {".formatted(enumeration.text(1)));
-    for (Fields each : enumeration.messages(3)) {
-      if (each.number(2) != 0) {
-        line(depth + 1, "option allow_alias = true;");
-      }
-    }
-    reserved(enumeration.messages(4), enumeration.texts(5), 0, depth + 1);
-    for (Fields each : enumeration.messages(2)) {
-      line(depth + 1, "%s = %d;".formatted(each.text(1), each.number(2)));
-    }
-    line(depth, "}");
-  }
-
-  private void service(Fields service) throws InvalidSchemaException {
-    line(0, "service %s {".formatted(service.text(1)));
-    for (Fields each : service.messages(2)) {
+  private void enumeration(EnumDescriptorProto enumeration) {
+    open("enum " + enumeration.getName());
+    options(enumeration.getOptions());
+    enumeration
+        .getReservedRangeList()
+        .forEach(each -> range("reserved", each.getStart(), each.getEnd()));
+    enumeration.getReservedNameList().forEach(this::reserved);
+    for (EnumValueDescriptorProto each : enumeration.getValueList()) {
       line(
-          1,
-          "rpc %s (%s%s) returns (%s%s);"
-              .formatted(
-                  each.text(1),
-                  each.number(5) != 0 ? "stream " : "",
-                  relative(each.text(2)),
-                  each.number(6) != 0 ? "stream " : "",
-                  relative(each.text(3))));
+          each.getName()
+              + " = "
+              + each.getNumber()
+              + bracketed(ProtobufOptions.texts(each.getOptions())));
     }
-    line(0, "}");
+    close();
+  }
+
+  private void service(ServiceDescriptorProto service) {
+    open("service " + service.getName());
+    options(service.getOptions());
+    for (MethodDescriptorProto each : service.getMethodList()) {
+      open(
+          "rpc %s (%s%s) returns (%s%s)"
+              .formatted(
+                  each.getName(),
+                  each.getClientStreaming() ? "stream " : "",
+                  relative(each.getInputType()),
+                  each.getServerStreaming() ? "stream " : "",
+                  relative(each.getOutputType())));
+      options(each.getOptions());
+      close();
+    }
+    close();
   }
 }

@@ -3,8 +3,10 @@ package io.milena.schema.type;
 import com.google.protobuf.DescriptorProtos;
 import com.google.protobuf.DescriptorProtos.FileDescriptorProto;
 import com.google.protobuf.Descriptors.DescriptorValidationException;
+import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.FileDescriptor;
-import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.DynamicMessage;
+import com.google.protobuf.ExtensionRegistry;
 import com.squareup.wire.schema.internal.parser.ProtoFileElement;
 import java.io.IOException;
 import java.io.InputStream;
@@ -66,6 +68,27 @@ final class ProtobufImports {
     return link("default", root);
   }
 
+  /** The custom options that the file and its imports declare, as far as they can be linked. */
+  ExtensionRegistry options() {
+    List<FileDescriptor> files = new ArrayList<>();
+    try {
+      files.add(link());
+    } catch (InvalidSchemaException _) {
+      // Who reads or writes a record by it is told.
+    }
+    files.addAll(linked.values());
+    ExtensionRegistry declared = ExtensionRegistry.newInstance();
+    for (FieldDescriptor each :
+        files.stream().flatMap(file -> file.getExtensions().stream()).toList()) {
+      if (each.getJavaType() == FieldDescriptor.JavaType.MESSAGE) {
+        declared.add(each, DynamicMessage.getDefaultInstance(each.getMessageType()));
+      } else {
+        declared.add(each);
+      }
+    }
+    return declared;
+  }
+
   private FileDescriptor link(String name, ProtobufSchema schema) throws InvalidSchemaException {
     List<FileDescriptor> imports = new ArrayList<>();
     for (String each : ProtobufSchema.imports(schema.file())) {
@@ -73,11 +96,9 @@ final class ProtobufImports {
     }
     try {
       FileDescriptorProto file =
-          FileDescriptorProto.parseFrom(new ProtobufDescriptorWriter(schema).file()).toBuilder()
-              .setName(name)
-              .build();
+          new ProtobufDescriptorWriter(schema, ExtensionRegistry.getEmptyRegistry()).file(name);
       return FileDescriptor.buildFrom(file, imports.toArray(FileDescriptor[]::new));
-    } catch (DescriptorValidationException | InvalidProtocolBufferException wrong) {
+    } catch (DescriptorValidationException | RuntimeException wrong) {
       throw new InvalidSchemaException(String.valueOf(wrong.getMessage()));
     }
   }

@@ -1,6 +1,8 @@
 package io.milena.schema.type;
 
+import com.google.protobuf.DescriptorProtos.FileDescriptorProto;
 import com.google.protobuf.Descriptors.FileDescriptor;
+import com.google.protobuf.ExtensionRegistry;
 import com.squareup.wire.schema.Location;
 import com.squareup.wire.schema.internal.parser.EnumElement;
 import com.squareup.wire.schema.internal.parser.FieldElement;
@@ -16,6 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -32,7 +35,16 @@ public record ProtobufSchema(
 
   static ProtobufSchema parse(String text, List<Referred> referred, boolean isNew)
       throws InvalidSchemaException {
-    String source = source(text);
+    ProtobufSchema plain =
+        ofSource(source(text, ExtensionRegistry.getEmptyRegistry()), referred, isNew);
+    // Only now is it known which custom options a descriptor can have.
+    return plain.text.equals(text)
+        ? plain
+        : ofSource(source(text, new ProtobufImports(plain).options()), referred, false);
+  }
+
+  private static ProtobufSchema ofSource(String source, List<Referred> referred, boolean isNew)
+      throws InvalidSchemaException {
     ProtoFileElement file = read(source);
     Map<String, TypeElement> types = new TreeMap<>();
     for (String each : imports(file)) {
@@ -40,7 +52,7 @@ public record ProtobufSchema(
           .ifPresent(known -> index(prefix(known), known.getTypes(), types));
     }
     for (Referred each : referred) {
-      ProtoFileElement imported = read(source(each.text()));
+      ProtoFileElement imported = read(source(each.text(), ExtensionRegistry.getEmptyRegistry()));
       index(prefix(imported), imported.getTypes(), types);
     }
     index(prefix(file), file.getTypes(), types);
@@ -52,14 +64,15 @@ public record ProtobufSchema(
   }
 
   /** Clients in Python and JavaScript send a descriptor in Base64. */
-  private static String source(String text) throws InvalidSchemaException {
+  private static String source(String text, ExtensionRegistry declared)
+      throws InvalidSchemaException {
     byte[] descriptor;
     try {
       descriptor = Base64.getDecoder().decode(text.strip());
     } catch (IllegalArgumentException _) {
       return text;
     }
-    return ProtobufDescriptorReader.text(descriptor);
+    return ProtobufDescriptorReader.text(descriptor, declared);
   }
 
   static ProtoFileElement read(String text) throws InvalidSchemaException {
@@ -131,21 +144,23 @@ public record ProtobufSchema(
    * @return empty for what is neither here nor imported
    */
   Optional<String> resolve(String name, String scope) {
+    return resolve(name, scope, types::containsKey);
+  }
+
+  /** The same for whatever has full names: from the innermost scope outward. */
+  static Optional<String> resolve(String name, String scope, Predicate<String> isThere) {
     if (name.startsWith(".")) {
-      return known(name.substring(1));
+      return Optional.of(name.substring(1)).filter(isThere);
     }
     for (String around = scope;
         ;
         around = around.substring(0, Math.max(0, around.lastIndexOf('.')))) {
-      Optional<String> found = known(around.isEmpty() ? name : around + "." + name);
+      Optional<String> found =
+          Optional.of(around.isEmpty() ? name : around + "." + name).filter(isThere);
       if (found.isPresent() || around.isEmpty()) {
         return found;
       }
     }
-  }
-
-  private Optional<String> known(String name) {
-    return types.containsKey(name) ? Optional.of(name) : Optional.empty();
   }
 
   boolean isEnum(String fullName) {
@@ -188,8 +203,19 @@ public record ProtobufSchema(
   @Override
   public String text(String format) {
     return format.equals("serialized")
-        ? Base64.getEncoder().encodeToString(new ProtobufDescriptorWriter(this).file())
+        ? Base64.getEncoder().encodeToString(writer().file("schema.proto").toByteArray())
         : text;
+  }
+
+  private ProtobufDescriptorWriter writer() {
+    return new ProtobufDescriptorWriter(this, new ProtobufImports(this).options());
+  }
+
+  @Override
+  public String normalized() {
+    ProtobufDescriptorWriter writer = writer();
+    FileDescriptorProto descriptor = writer.file("");
+    return writer.isComplete() ? ProtobufDescriptorReader.sorted(descriptor) : text;
   }
 
   /** Without comments. */

@@ -64,6 +64,10 @@ record ProtobufType(Kind kind, String name) {
         .orElse(new ProtobufType(Kind.UNKNOWN, type));
   }
 
+  static boolean isScalar(String type) {
+    return SCALARS.containsKey(type);
+  }
+
   /** Type of the keys of a map. */
   static String key(String map) {
     return map.substring(map.indexOf('<') + 1, map.indexOf(',')).strip();

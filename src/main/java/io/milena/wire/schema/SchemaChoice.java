@@ -48,7 +48,8 @@ public record SchemaChoice(
     SubjectRights.requireReferred(caller, sent);
     return store
         .work(registry -> registry.meant(subject(topic, () -> codec(store, registry, sent).name())))
-        .thenCompose(named -> store.register(caller, named, new Registration.Sent(sent, -1, -1)));
+        .thenCompose(
+            named -> store.register(caller, named, new Registration.Sent(sent, -1, -1, false)));
   }
 
   private SchemaVersion byVersion(Registry registry, Caller caller, String topic) {

@@ -119,6 +119,8 @@ class JsonSchemaTest {
           {'type':'strng'}              | there is no type
           {'properties':{'a':3}}        | #/properties/a
           {'pattern':1}                 | #/pattern
+          {'items':{'required':'a'}}    | $.items
+          {'$schema':'https://json-schema.org/draft/2020-12/schema','not':{'items':[{}]}} | $.not.items
           [1]                           | neither an object nor
           {'type'                       | no JSON
           """)

@@ -87,6 +87,35 @@ class ProtobufSchemaTest {
     assertThat(schema.incompatibilities(schema)).isEmpty();
   }
 
+  @Test
+  void customOptionsAndThePlacesOfMessagesSurviveADescriptor() throws Exception {
+    ParsedSchema schema =
+        parse(
+            file(
+                """
+                import "confluent/meta.proto";
+                import "google/protobuf/descriptor.proto";
+                extend google.protobuf.MessageOptions { int32 rank = 50000; }
+                message B {}
+                message A {
+                  option (rank) = 3;
+                  map<string, string> first = 1;
+                  message B {}
+                  .shop.B outer = 2 [json_name = "OUT", (confluent.field_meta).tags = "PII"];
+                  string s = 3 [(confluent.field_meta) = {params: [{key: "k", value: "v"}]}];
+                }\
+                """));
+    ProtobufSchema again = (ProtobufSchema) parse(schema.text("serialized"));
+    assertThat(again.text())
+        .contains(
+            "option (shop.rank) = 3;",
+            ".shop.B outer = 2 [json_name = \"OUT\", (confluent.field_meta) = {tags: [\"PII\"]}]",
+            "key: \"k\"");
+    assertThat(again.text("serialized")).isEqualTo(schema.text("serialized"));
+    assertThat(again.descriptor().findMessageTypeByName("A").findNestedTypeByName("B").getIndex())
+        .isEqualTo(1);
+  }
+
   /** Clients in Python and JavaScript speak descriptors, those in Java texts. */
   @Test
   void aDescriptorSaysWhatTheTextSays() throws Exception {

@@ -1,0 +1,52 @@
+#!/usr/bin/env python3
+"""What the schema registry costs a fresh node that runs on this machine: schemas.py PID HTTP_PORT [TOPICS]. Needs wrk and jcmd."""
+import http.client
+import json
+import os
+import re
+import subprocess
+import sys
+import time
+
+from machine import cpu_seconds, resident_mib
+
+
+def run(*command):
+    return subprocess.run(command, check=True, capture_output=True, text=True).stdout
+
+
+def live_mb(pid):
+    jcmd = os.path.join(os.path.dirname(os.readlink(f"/proc/{pid}/exe")), "jcmd")
+    return int(run(jcmd, str(pid), "GC.class_histogram").split()[-1]) / 1e6
+
+
+def register(connection, subject, fields):
+    """Each schema is another one."""
+    schema = {"type": "record", "name": subject.replace("-", "_"), "namespace": "com.example.shop",
+              "fields": [{"name": f"field_{i}", "type": ["null", "string"], "default": None} for i in range(fields)]}
+    body = json.dumps({"schema": json.dumps(schema)}).encode()
+    connection.request("POST", f"/subjects/{subject}/versions", body, {"Content-Type": "application/json"})
+    answer = connection.getresponse()
+    told = answer.read()
+    assert answer.status == 200, told
+
+
+def main(pid, port, topics=10_000):
+    connection = http.client.HTTPConnection("127.0.0.1", port)
+    register(connection, "first-value", 15)
+    heap, resident, begin = live_mb(pid), resident_mib(pid)[0], time.monotonic()
+    for topic in range(topics):
+        register(connection, f"topic{topic}-key", 15)
+        register(connection, f"topic{topic}-value", 15)
+    print(f"{2 * topics:,} schemas of 1 KB in {time.monotonic() - begin:.0f} s: {live_mb(pid) - heap:.1f} MB more of live heap,",
+          f"{resident_mib(pid)[0] - resident:.0f} MiB more resident", flush=True)
+    for _ in range(6):  # the first rounds compile
+        before = cpu_seconds(pid)
+        told = run("wrk", "-t1", "-c100", "-d8s", f"http://127.0.0.1:{port}/schemas/ids/1?fetchMaxId=false&subject=first-value")
+        assert "Non-2xx" not in told, told
+        answers = int(re.search(r"(\d+) requests in", told)[1])
+        print(f"GET /schemas/ids/1: {answers / (cpu_seconds(pid) - before):,.0f} a CPU second", flush=True)
+
+
+if __name__ == "__main__":
+    main(*map(int, sys.argv[1:]))

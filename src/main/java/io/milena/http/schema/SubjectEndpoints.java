@@ -1,0 +1,241 @@
+package io.milena.http.schema;
+
+import akka.http.javadsl.model.HttpResponse;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.milena.http.Answers;
+import io.milena.http.Bodies;
+import io.milena.http.Endpoint;
+import io.milena.http.Exchange;
+import io.milena.http.HttpFailure;
+import io.milena.schema.Administration;
+import io.milena.schema.Registration;
+import io.milena.schema.Registration.Sent;
+import io.milena.schema.Registry;
+import io.milena.schema.RegistryException;
+import io.milena.schema.SchemaVersion;
+import io.milena.wire.schema.SchemaStore;
+import io.milena.wire.schema.SubjectRights;
+import java.util.List;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BiFunction;
+import java.util.function.Supplier;
+import org.apache.kafka.common.acl.AclOperation;
+
+/** The paths that are about one subject, which may be named by an alias. */
+final class SubjectEndpoints {
+
+  private static final String SUBJECT = "/subjects/{subject}";
+  private static final String VERSION = SUBJECT + "/versions/{version}";
+
+  private final Supplier<SchemaStore> store;
+  private final Bodies bodies;
+
+  SubjectEndpoints(Supplier<SchemaStore> store, Bodies bodies) {
+    this.store = store;
+    this.bodies = bodies;
+  }
+
+  List<Endpoint> endpoints() {
+    return List.of(
+        endpoint("POST", SUBJECT, AclOperation.DESCRIBE, this::find),
+        endpoint("DELETE", SUBJECT, AclOperation.DELETE, this::deleteSubject),
+        endpoint("GET", SUBJECT + "/metadata", AclOperation.DESCRIBE, this::withMetadata),
+        endpoint("GET", SUBJECT + "/versions", AclOperation.DESCRIBE, this::versions),
+        endpoint("POST", SUBJECT + "/versions", AclOperation.WRITE, this::register),
+        endpoint("GET", VERSION, AclOperation.DESCRIBE, this::version),
+        endpoint("DELETE", VERSION, AclOperation.DELETE, this::deleteVersion),
+        endpoint("GET", VERSION + "/schema", AclOperation.DESCRIBE, this::versionText),
+        endpoint("GET", VERSION + "/referencedby", AclOperation.DESCRIBE, this::referencedBy),
+        endpoint(
+            "POST", "/compatibility" + SUBJECT + "/versions", AclOperation.DESCRIBE, this::test),
+        endpoint("POST", "/compatibility" + VERSION, AclOperation.DESCRIBE, this::test));
+  }
+
+  /**
+   * @param right that is needed on an alias, and on what it stands for
+   */
+  private Endpoint endpoint(
+      String method,
+      String path,
+      AclOperation right,
+      BiFunction<Exchange, String, CompletionStage<HttpResponse>> handler) {
+    return new Endpoint(
+        method,
+        path,
+        exchange -> {
+          String named = SchemaRequest.subject(exchange, right);
+          return store
+              .get()
+              .read(registry -> registry.meant(named))
+              .thenCompose(subject -> {
+                SubjectRights.require(exchange.client(), right, subject);
+                return handler.apply(exchange, subject);
+              });
+        });
+  }
+
+  private CompletionStage<Sent> sent(Exchange exchange) {
+    return bodies
+        .object(exchange)
+        .thenApply(body -> {
+          Sent sent = Sent.of(body, SchemaRequest.flag(exchange, "normalize"));
+          SubjectRights.requireReferred(exchange.client(), sent.content());
+          return sent;
+        });
+  }
+
+  private static HttpResponse told(Exchange exchange, Registry registry, SchemaVersion version) {
+    return SchemaJson.response(
+        new SchemaJson(exchange)
+            .version(version, SchemaRequest.formatted(exchange, registry, version.content())));
+  }
+
+  private CompletionStage<HttpResponse> versions(Exchange exchange, String subject) {
+    boolean deletedOnly = SchemaRequest.flag(exchange, "deletedOnly");
+    boolean asNegative = SchemaRequest.flag(exchange, "deletedAsNegative");
+    return store
+        .get()
+        .read(registry ->
+            SchemaJson.response(
+                SchemaRequest.page(
+                    exchange,
+                    registry.existing(subject, SchemaRequest.withDeleted(exchange)).stream()
+                        .filter(each -> each.isDeleted() || !deletedOnly)
+                        .map(each ->
+                            each.isDeleted() && asNegative ? -each.version() : each.version()))));
+  }
+
+  private CompletionStage<HttpResponse> version(Exchange exchange, String subject) {
+    return ofVersion(exchange, subject, (registry, version) -> told(exchange, registry, version));
+  }
+
+  private CompletionStage<HttpResponse> versionText(Exchange exchange, String subject) {
+    return ofVersion(
+        exchange,
+        subject,
+        (registry, version) ->
+            SchemaJson.text(SchemaRequest.formatted(exchange, registry, version.content())));
+  }
+
+  private CompletionStage<HttpResponse> referencedBy(Exchange exchange, String subject) {
+    return ofVersion(
+        exchange,
+        subject,
+        (registry, version) ->
+            SchemaJson.response(
+                SchemaRequest.page(exchange, registry.referringTo(version).stream())));
+  }
+
+  private CompletionStage<HttpResponse> ofVersion(
+      Exchange exchange, String subject, BiFunction<Registry, SchemaVersion, HttpResponse> answer) {
+    String number = exchange.path("version");
+    boolean withDeleted = SchemaRequest.withDeleted(exchange);
+    return SchemaRequest.inAnyContext(
+        store.get(),
+        subject,
+        each ->
+            SchemaRequest.ask(
+                store.get(),
+                exchange,
+                registry -> answer.apply(registry, registry.version(each, number, withDeleted))));
+  }
+
+  /** The newest version whose metadata has every {@code key} with the {@code value} beside it. */
+  private CompletionStage<HttpResponse> withMetadata(Exchange exchange, String subject) {
+    List<String> keys = exchange.queryAll("key");
+    List<String> values = exchange.queryAll("value");
+    if (keys.size() != values.size()) {
+      throw HttpFailure.badRequest("each key in the query needs a value");
+    }
+    return SchemaRequest.ask(
+        store.get(),
+        exchange,
+        registry ->
+            told(
+                exchange,
+                registry,
+                registry.withProperties(
+                    subject, keys, values, SchemaRequest.withDeleted(exchange))));
+  }
+
+  private CompletionStage<HttpResponse> register(Exchange exchange, String subject) {
+    SchemaJson json = new SchemaJson(exchange);
+    return sent(exchange)
+        .thenCompose(sent -> store.get().register(exchange.client(), subject, sent))
+        .thenCompose(version ->
+            SchemaRequest.ask(
+                store.get(),
+                exchange,
+                registry ->
+                    json.registered(
+                        version, SchemaRequest.formatted(exchange, registry, version.content()))))
+        .thenApply(SchemaJson::response);
+  }
+
+  private CompletionStage<HttpResponse> find(Exchange exchange, String subject) {
+    return sent(exchange)
+        .thenCompose(sent ->
+            SchemaRequest.inAnyContext(store.get(), subject, each -> find(exchange, each, sent)));
+  }
+
+  private CompletionStage<HttpResponse> find(Exchange exchange, String subject, Sent sent) {
+    boolean withDeleted = SchemaRequest.withDeleted(exchange);
+    return store
+        .get()
+        .work(registry ->
+            told(exchange, registry, new Registration(registry).find(subject, sent, withDeleted)));
+  }
+
+  private CompletionStage<HttpResponse> deleteSubject(Exchange exchange, String subject) {
+    boolean forGood = SchemaRequest.flag(exchange, "permanent");
+    return store
+        .get()
+        .change(registry -> new Administration(registry).deleteSubject(subject, forGood))
+        .thenApply(SchemaJson::response);
+  }
+
+  private CompletionStage<HttpResponse> deleteVersion(Exchange exchange, String subject) {
+    String version = exchange.path("version");
+    boolean forGood = SchemaRequest.flag(exchange, "permanent");
+    return store
+        .get()
+        .change(registry -> new Administration(registry).deleteVersion(subject, version, forGood))
+        .thenApply(SchemaJson::response);
+  }
+
+  private CompletionStage<HttpResponse> test(Exchange exchange, String subject) {
+    boolean isVerbose = SchemaRequest.flag(exchange, "verbose");
+    return sent(exchange)
+        .thenCompose(
+            sent -> store.get().work(registry -> reasons(exchange, registry, subject, sent)))
+        .exceptionally(failure -> {
+          if (isVerbose
+              && failure.getCause() instanceof RegistryException wrong
+              && wrong.code() == RegistryException.INVALID_SCHEMA) {
+            return List.of(String.valueOf(wrong.getMessage()));
+          }
+          throw new CompletionException(failure.getCause());
+        })
+        .thenApply(found -> {
+          ObjectNode answer = Answers.object().put("is_compatible", found.isEmpty());
+          return SchemaJson.response(isVerbose ? answer.putPOJO("messages", found) : answer);
+        });
+  }
+
+  private static List<String> reasons(
+      Exchange exchange, Registry registry, String subject, Sent sent) {
+    Registration registration = new Registration(registry);
+    if (exchange.hasPath("version")) {
+      String version = exchange.path("version");
+      if (registry.latest(subject).isPresent()) {
+        return registration.incompatibilities(registry.version(subject, version, false), sent);
+      }
+      if (!version.equals("latest") && !version.equals("-1")) {
+        throw new RegistryException(
+            RegistryException.VERSION_NOT_FOUND, "Version " + version + " not found.");
+      }
+    }
+    return registration.incompatibilities(subject, sent);
+  }
+}

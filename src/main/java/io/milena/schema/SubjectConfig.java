@@ -1,0 +1,149 @@
+package io.milena.schema;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeType;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The settings of a subject, as {@code /config} has them.
+ *
+ * @param json not to be changed
+ */
+public record SubjectConfig(ObjectNode json) {
+
+  static final String LEVEL = "compatibilityLevel";
+
+  private static final String POLICY = "compatibilityPolicy";
+
+  private static final Map<String, JsonNodeType> FIELDS =
+      Map.of(
+          LEVEL,
+          JsonNodeType.STRING,
+          POLICY,
+          JsonNodeType.STRING,
+          "compatibilityGroup",
+          JsonNodeType.STRING,
+          "alias",
+          JsonNodeType.STRING,
+          "normalize",
+          JsonNodeType.BOOLEAN,
+          "defaultMetadata",
+          JsonNodeType.OBJECT,
+          "overrideMetadata",
+          JsonNodeType.OBJECT,
+          "defaultRuleSet",
+          JsonNodeType.OBJECT,
+          "overrideRuleSet",
+          JsonNodeType.OBJECT);
+
+  /** Those that a subject itself has. */
+  public static Optional<SubjectConfig> own(Registry registry, String subject) {
+    return Optional.ofNullable(registry.configs().get(subject)).map(SubjectConfig::known);
+  }
+
+  /** Those that count: each is the subject's, its context's, or that of all. */
+  public static SubjectConfig of(Registry registry, String subject) {
+    ObjectNode all = RecordFormat.object().put(LEVEL, CompatibilityLevel.BACKWARD.name());
+    for (String each : List.of(Subjects.GLOBAL, Subjects.allOfContext(subject), subject)) {
+      own(registry, each).ifPresent(config -> all.setAll(config.json));
+    }
+    return new SubjectConfig(all);
+  }
+
+  /**
+   * Those that a client sets, which calls the level {@code compatibility}.
+   *
+   * @throws RegistryException for a wrong value
+   */
+  public static SubjectConfig sent(JsonNode body) {
+    ObjectNode json = known(body).json.without(LEVEL);
+    if (body.hasNonNull("compatibility") || json.isEmpty()) {
+      String name = body.path("compatibility").asText();
+      json.put(
+          LEVEL,
+          CompatibilityLevel.of(name)
+              .orElseThrow(() -> invalid("level", name, List.of(CompatibilityLevel.values())))
+              .name());
+    }
+    List<String> policies = List.of("STRICT", "LENIENT");
+    if (json.has(POLICY) && !policies.contains(json.get(POLICY).asText())) {
+      throw invalid("policy", json.get(POLICY).asText(), policies);
+    }
+    var _ = Subjects.normal(json.path("alias").asText());
+    return new SubjectConfig(json);
+  }
+
+  /** As a client sets them. */
+  public ObjectNode asSent() {
+    ObjectNode sent = json.deepCopy();
+    return json.has(LEVEL) ? sent.set("compatibility", sent.remove(LEVEL)) : sent;
+  }
+
+  private static RegistryException invalid(String what, String name, List<?> choices) {
+    return new RegistryException(
+        RegistryException.INVALID_COMPATIBILITY,
+        "Invalid compatibility %s '%s': say one of %s".formatted(what, name, choices));
+  }
+
+  private static SubjectConfig known(JsonNode value) {
+    ObjectNode json = RecordFormat.object();
+    value
+        .propertyStream()
+        .filter(each -> FIELDS.get(each.getKey()) == each.getValue().getNodeType())
+        .forEach(each -> json.set(each.getKey(), each.getValue()));
+    return new SubjectConfig(json);
+  }
+
+  CompatibilityLevel level() {
+    return CompatibilityLevel.of(json.path(LEVEL).asText()).orElse(CompatibilityLevel.BACKWARD);
+  }
+
+  boolean isLenient() {
+    return json.path(POLICY).asText().equals("LENIENT");
+  }
+
+  boolean normalizes() {
+    return json.path("normalize").asBoolean();
+  }
+
+  /** Only versions for which this is the same have to be compatible. */
+  String group(SchemaContent content) {
+    JsonNode metadata = content.metadata();
+    return metadata == null
+        ? ""
+        : metadata.path("properties").path(json.path("compatibilityGroup").asText()).asText();
+  }
+
+  /** A schema's metadata over the default, and under what overrides it. */
+  @Nullable JsonNode metadata(@Nullable JsonNode own) {
+    return merged(merged(json.get("defaultMetadata"), own), json.get("overrideMetadata"));
+  }
+
+  /** The same for its rules. */
+  @Nullable JsonNode ruleSet(@Nullable JsonNode own) {
+    return merged(merged(json.get("defaultRuleSet"), own), json.get("overrideRuleSet"));
+  }
+
+  /** Objects field by field; lists are joined, where a rule replaces the one of its name. */
+  private static @Nullable JsonNode merged(@Nullable JsonNode under, @Nullable JsonNode over) {
+    if (under instanceof ObjectNode lower && over instanceof ObjectNode upper) {
+      ObjectNode both = lower.deepCopy();
+      upper.forEachEntry((name, value) -> both.set(name, merged(lower.get(name), value)));
+      return both;
+    }
+    if (under instanceof ArrayNode lower && over instanceof ArrayNode upper) {
+      Map<JsonNode, JsonNode> both = new LinkedHashMap<>();
+      Stream.concat(lower.valueStream(), upper.valueStream())
+          .forEach(each -> both.put(each.has("name") ? each.get("name") : each, each));
+      return lower.arrayNode().addAll(both.values());
+    }
+    return over == null || over.isNull() ? under : over;
+  }
+}

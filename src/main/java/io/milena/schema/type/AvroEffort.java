@@ -1,0 +1,100 @@
+package io.milena.schema.type;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.util.IdentityHashMap;
+import org.apache.avro.Schema;
+import org.apache.avro.SchemaCompatibility;
+import org.apache.avro.util.internal.Accessor;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Counts beforehand what Avro's library would do, which has no limits: records that each use the
+ * one before twice cost it 2^n steps, or messages.
+ */
+final class AvroEffort {
+
+  private static final int STEPS_MAX = 500_000;
+  private static final int MESSAGES_MAX = 5_000_000;
+
+  private final IdentityHashMap<Schema, IdentityHashMap<Schema, Long>> compared =
+      new IdentityHashMap<>();
+  private long steps;
+  private long messages;
+
+  /** Whether one more default can be checked. */
+  boolean allowsDefault(Schema schema, @Nullable JsonNode value) {
+    if (++steps > STEPS_MAX || value == null) {
+      return steps <= STEPS_MAX;
+    }
+    return switch (schema.getType()) {
+      case UNION -> schema.getTypes().stream().allMatch(each -> allowsDefault(each, value));
+      case ARRAY ->
+          value.valueStream().allMatch(each -> allowsDefault(schema.getElementType(), each));
+      case MAP -> value.valueStream().allMatch(each -> allowsDefault(schema.getValueType(), each));
+      case RECORD ->
+          !value.isObject()
+              || schema.getFields().stream()
+                  .allMatch(each ->
+                      allowsDefault(
+                          each.schema(),
+                          value.has(each.name())
+                              ? value.get(each.name())
+                              : Accessor.defaultValue(each)));
+      default -> true;
+    };
+  }
+
+  /** Whether two schemas can be compared. */
+  boolean allowsComparison(Schema reader, Schema writer) {
+    var _ = messages(reader, writer);
+    return !isSpent();
+  }
+
+  private boolean isSpent() {
+    return steps > STEPS_MAX || messages > MESSAGES_MAX;
+  }
+
+  /** How many incompatibilities the library may keep for a pair. */
+  private long messages(Schema reader, Schema writer) {
+    steps++;
+    if (isSpent()) {
+      return 0;
+    }
+    IdentityHashMap<Schema, Long> ofReader =
+        compared.computeIfAbsent(reader, _ -> new IdentityHashMap<>(1));
+    Long known = ofReader.putIfAbsent(writer, 0L);
+    if (known != null) {
+      return known;
+    }
+    long count = 1 + within(reader, writer);
+    ofReader.put(writer, count);
+    messages += count;
+    return count;
+  }
+
+  private long within(Schema reader, Schema writer) {
+    if (writer.isUnion()) {
+      return writer.getTypes().stream().mapToLong(each -> messages(reader, each)).sum();
+    }
+    if (reader.isUnion()) {
+      // Of its branches only whether one fits is passed on.
+      return Math.min(
+          1, reader.getTypes().stream().mapToLong(each -> messages(each, writer)).sum());
+    }
+    return reader.getType() != writer.getType()
+        ? 0
+        : switch (reader.getType()) {
+          case ARRAY -> messages(reader.getElementType(), writer.getElementType());
+          case MAP -> messages(reader.getValueType(), writer.getValueType());
+          case RECORD ->
+              reader.getFields().stream()
+                  .mapToLong(each -> {
+                    Schema.Field written = SchemaCompatibility.lookupWriterField(writer, each);
+                    steps++;
+                    return written == null ? 1 : messages(each.schema(), written.schema());
+                  })
+                  .sum();
+          default -> 0;
+        };
+  }
+}

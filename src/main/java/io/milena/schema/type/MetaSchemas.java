@@ -1,0 +1,36 @@
+package io.milena.schema.type;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.networknt.schema.SpecVersion.VersionFlag;
+import com.networknt.schema.SpecVersionDetector;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/** Checks JSON Schemas against the meta-schema of their draft. */
+final class MetaSchemas {
+
+  /** Some thousand properties; what comes behind them is not looked at. */
+  private static final int STEPS_MAX = 50_000;
+
+  private MetaSchemas() {}
+
+  /** One that names no draft may be of the seventh or, as many are, of the fourth. */
+  static void check(JsonNode schema) throws InvalidSchemaException {
+    Optional<VersionFlag> named =
+        SpecVersionDetector.detectOptionalVersion(schema.path("$schema").asText());
+    Optional<String> fault = fault(schema, named.orElse(VersionFlag.V7));
+    if (fault.isPresent() && (named.isPresent() || fault(schema, VersionFlag.V4).isPresent())) {
+      throw new InvalidSchemaException(fault.get());
+    }
+  }
+
+  private static Optional<String> fault(JsonNode schema, VersionFlag draft)
+      throws InvalidSchemaException {
+    String meta = "{\"$schema\":\"%1$s\",\"$ref\":\"%1$s\"}".formatted(draft.getId());
+    AtomicInteger steps = new AtomicInteger();
+    return new JsonValidator(JsonSchema.parse(meta, List.of(), false))
+        .fault(schema, () -> steps.incrementAndGet() > STEPS_MAX)
+        .filter(fault -> !fault.startsWith(JsonValidator.UNDECIDED));
+  }
+}

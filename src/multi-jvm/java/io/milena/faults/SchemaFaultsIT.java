@@ -1,0 +1,159 @@
+package io.milena.faults;
+
+import static io.milena.faults.FaultExtension.WHOLE_LIST;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.milena.faults.FaultCluster.Disks;
+import io.milena.metadata.config.SubjectStrategy;
+import io.milena.node.Await;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicReference;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.clients.producer.RecordMetadata;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.serialization.ByteArraySerializer;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/**
+ * Schemas are registered at every node, and used at once in a topic that validates, while the
+ * leaders of {@code _schemas} are killed.
+ */
+@Tag(WHOLE_LIST)
+@Timeout(600)
+class SchemaFaultsIT {
+
+  @RegisterExtension static final FaultExtension CLUSTER = new FaultExtension(3, Disks.REAL, true);
+
+  private static final String TOPIC = "typed";
+  private static final int KILLS = 3;
+
+  private final HttpClient http = HttpClient.newHttpClient();
+  private final Map<String, Integer> acknowledged = new ConcurrentHashMap<>();
+  private volatile boolean isDone;
+
+  @Test
+  void noSchemaIsLostNoIdIsGivenTwiceAndNoValidRecordIsRefused() throws Exception {
+    FaultCluster cluster = CLUSTER.cluster();
+    cluster.createTopic(
+        TOPIC,
+        1,
+        2,
+        Map.of(
+            "milena.value.payload.validation",
+            "true",
+            "confluent.value.subject.name.strategy",
+            SubjectStrategy.RECORD_NAME.className()));
+    List<String> addresses =
+        List.of(cluster.node(1).http(), cluster.node(2).http(), cluster.node(3).http());
+    try (http;
+        ExecutorService threads = Executors.newCachedThreadPool()) {
+      List<Future<List<Long>>> writers =
+          addresses.stream().map(each -> threads.submit(() -> write(cluster, each))).toList();
+      try {
+        for (int i = 0; i < KILLS; i++) {
+          awaitProgress();
+          cluster.awaitHealed("_schemas");
+          cluster.awaitHealed(TOPIC);
+          int leader = cluster.leader(new TopicPartition("_schemas", 0));
+          cluster.node(leader).kill();
+          awaitProgress();
+          cluster.start(leader);
+        }
+      } finally {
+        isDone = true;
+      }
+      for (Future<List<Long>> each : writers) {
+        assertThat(each.get()).as("offsets of a producer's records").isSorted();
+      }
+      assertThat(acknowledged.values()).doesNotHaveDuplicates();
+      assertThat(cluster.highWatermark(new TopicPartition(TOPIC, 0)))
+          .isEqualTo(acknowledged.size());
+      for (String address : addresses) {
+        for (Map.Entry<String, Integer> each : acknowledged.entrySet()) {
+          assertThat(send(request(address, "/schemas/ids/" + each.getValue())))
+              .isEqualTo(schema(each.getKey()));
+        }
+      }
+      System.out.printf("%,d schemas%n", acknowledged.size());
+    }
+  }
+
+  private void awaitProgress() throws Exception {
+    int before = acknowledged.size();
+    Await.until(() -> acknowledged.size() > before + 20, "more schemas are registered");
+  }
+
+  /** Returns the offsets that its records were told. */
+  private List<Long> write(FaultCluster cluster, String address) throws Exception {
+    List<Future<RecordMetadata>> sent = new ArrayList<>();
+    try (var producer =
+        new KafkaProducer<>(
+            Map.of("bootstrap.servers", cluster.bootstrap()),
+            new ByteArraySerializer(),
+            new ByteArraySerializer())) {
+      while (!isDone) {
+        String name = "E" + address.replaceAll("\\D", "") + "_" + sent.size();
+        String answer =
+            send(
+                request(address, "/subjects/" + name + "/versions")
+                    .header("Content-Type", "application/json")
+                    .POST(HttpRequest.BodyPublishers.ofString(schema(name))));
+        int id = Integer.parseInt(answer.replaceAll("\\D", ""));
+        acknowledged.put(name, id);
+        sent.add(
+            producer.send(
+                new ProducerRecord<>(TOPIC, ByteBuffer.allocate(6).putInt(1, id).array())));
+      }
+    }
+    List<Long> offsets = new ArrayList<>();
+    for (Future<RecordMetadata> each : sent) {
+      if (each.get().hasOffset()) {
+        offsets.add(each.get().offset());
+      }
+    }
+    return offsets;
+  }
+
+  private static String schema(String name) {
+    return "{\"schema\":\"{'type':'enum','name':'%s','symbols':['A']}\"}"
+        .formatted(name)
+        .replace("'", "\\\"");
+  }
+
+  private static HttpRequest.Builder request(String address, String path) {
+    return HttpRequest.newBuilder(URI.create("http://" + address + path));
+  }
+
+  /** Again where stock clients would: while the node is gone, or says so. */
+  private String send(HttpRequest.Builder request) throws Exception {
+    AtomicReference<HttpResponse<String>> answer = new AtomicReference<>();
+    Await.until(
+        () -> {
+          try {
+            answer.set(http.send(request.build(), HttpResponse.BodyHandlers.ofString()));
+            return answer.get().statusCode() < 503;
+          } catch (IOException _) {
+            return false;
+          }
+        },
+        "the registry answers");
+    assertThat(answer.get().statusCode()).as(answer.get().body()).isEqualTo(200);
+    return answer.get().body();
+  }
+}
