@@ -8,6 +8,7 @@ import statistics
 import subprocess
 import sys
 import time
+import urllib.error
 import urllib.request
 
 import machine
@@ -20,11 +21,18 @@ def connect(*arguments):
     return json.loads(subprocess.check_output(['bin/milena', 'connect', *arguments, '--output', 'json']))
 
 
+def found(word):
+    try:
+        return json.load(urllib.request.urlopen(SEARCH + 'name:' + word))['count']
+    except urllib.error.HTTPError:  # while the index is being made
+        return 0
+
+
 def seconds_until_found(statement, word, count, pause_s):
     """From before the statement is sent until a search finds so many documents with the word."""
     begun = time.monotonic()
     subprocess.check_call(['examples/database-to-search/services', 'sql', statement])
-    while json.load(urllib.request.urlopen(SEARCH + 'name:' + word))['count'] < count:
+    while found(word) < count:
         if time.monotonic() - begun > PATIENCE_S:
             sys.exit('not found in time: ' + word)
         time.sleep(pause_s)

@@ -1,9 +1,10 @@
 // How pages get their facts: the node sends what changes, for as long as the page can be seen.
 import { useEffect, useRef, useState } from './html.js';
 import { search } from './address.js';
-import { request } from './api.js';
+import { get, request } from './api.js';
 
 const RETRY_MS = [500, 1000, 2000, 5000];
+const POLL_MS = 2000;
 const SAMPLES_MAX = 900;
 
 function useVisibility() {
@@ -56,6 +57,24 @@ export function useLive(path, query) {
       clearTimeout(timer);
     };
   }, [address, isVisible]);
+  return state;
+}
+
+/** As {@link useLive}, of what the node does not watch itself: it is asked again and again while the page can be seen. */
+export function usePolled(path, query) {
+  const [state, setState] = useState({});
+  const isVisible = useVisibility();
+  useEffect(() => {
+    let isWanted = isVisible;
+    const poll = async () => {
+      if (!isWanted) return;
+      const next = await get(path, query).then(answer => ({ view: { ...answer, at_ms: Date.now(), complete: true } }), failure => ({ failure }));
+      if (isWanted) setState(({ view }) => ({ view, ...next }));
+      setTimeout(poll, POLL_MS);
+    };
+    poll();
+    return () => (isWanted = false);
+  }, [path + search(query), isVisible]);
   return state;
 }
 

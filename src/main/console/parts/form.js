@@ -20,11 +20,12 @@ export function Field({ label, hint, options, value, ...rest }) {
 /**
  * @param {object} properties
  * @param {(fields: object, previewed: any) => Promise} properties.onSubmit
- * @param {{ask: (fields: object) => Promise, show: (answer) => any}} [properties.preview] is shown first, and anew after each change
+ * @param {{ask: (fields: object) => Promise, show: (answer) => any, label?: string, isRefusal?: (answer) => boolean}} [properties.preview]
+ *   is shown first, and anew after each change or refusal
  */
 export function Form({ submit, isDangerous, onSubmit, onCancel, preview, children }) {
   const [{ isBusy, failure, previewed }, setState] = useState({});
-  const needsPreview = preview && !previewed;
+  const needsPreview = preview && (!previewed || preview.isRefusal?.(previewed));
   const send = async event => {
     event.preventDefault();
     if (isBusy) return;
@@ -46,7 +47,7 @@ export function Form({ submit, isDangerous, onSubmit, onCancel, preview, childre
       <${Failure} of=${failure} />
       <div class="actions">
         ${onCancel && html`<button type="button" onClick=${onCancel}>Cancel</button>`}
-        <button class=${isDangerous && !needsPreview ? 'danger' : 'primary'} aria-disabled=${isBusy}>${needsPreview ? 'Preview' : submit}</button>
+        <button class=${isDangerous && !needsPreview ? 'danger' : 'primary'} aria-disabled=${isBusy}>${needsPreview ? preview.label ?? 'Preview' : submit}</button>
       </div>
     </form>`;
 }

@@ -1,0 +1,71 @@
+// One pipeline: its tasks, its topics, and its dead letters by cause.
+import { html } from '../lib/html.js';
+import { go, path, search } from '../lib/address.js';
+import { ask, get } from '../lib/api.js';
+import { number, rate, words } from '../lib/format.js';
+import { useAnswer, usePolled } from '../lib/live.js';
+import { Action, Delete } from '../parts/form.js';
+import { Failure, Figures, Header, Section, Status } from '../parts/layout.js';
+import { CAUSE, HOW_IT_IS, Sentence } from '../parts/pipeline.js';
+import { SendBack } from '../parts/produce.js';
+import { Table, actions, figure } from '../parts/table.js';
+
+const LETTERS_MAX = 200;
+const PARTS = [{ label: 'Part', cell: row => row.name }, { label: 'Worker', cell: row => row.worker }, ...HOW_IT_IS, CAUSE];
+const CAUSES = [
+  figure('Records', 'count'),
+  { ...CAUSE, label: 'Cause' },
+  actions(row => html`<${SendBack} label="Send ${number(row.count)} back" records=${row.records} />`),
+];
+
+const header = (record, name) => record.headers?.findLast(({ key }) => key === `__connect.errors.${name}`)?.value ?? '';
+
+/** The innermost one: the others only say at which stage it was. */
+const causeOf = record => header(record, 'exception.stacktrace').split('\nCaused by: ').at(-1).split('\n')[0].replace(/^[\w.$]+: /, '').slice(0, 400);
+
+/** Without the ids and values in which letters of one cause differ, as `connect errors` groups them. */
+const kindOf = record => causeOf(record).replace(/(?<!\w)'[^']*'|\b\d+\b/g, '*');
+
+function DeadLetters({ of: { name, dead_letter_topic: topic, dead_letters } }) {
+  const { answer, failure } = useAnswer(async () => (dead_letters ? get('/records', { topic, limit: LETTERS_MAX }) : { records: [] }), [topic, dead_letters]);
+  const own = answer?.records.filter(record => header(record, 'connector.name') === name) ?? [];
+  const rows = Array.from(Map.groupBy(own, kindOf), ([kind, records]) => ({ kind, records, count: records.length, cause: causeOf(records[0]) }));
+  return html`
+    <${Section} title="Dead letters" actions=${html`<a href=${path`#/topics/${topic}/records`}>Browse ${topic}</a>`}>
+      <${Failure} of=${failure} />
+      ${answer && html`<${Table} label="Causes" columns=${CAUSES} rows=${rows.sort((one, other) => other.count - one.count)} id=${row => row.kind}>None.<//>`}
+      ${rows.length > 0 && html`
+        <p class="muted">
+          ${answer.next && `These are the last ${number(own.length)}. `}One that is sent back undoes later records of its key, and stays listed.${' '}
+          <code>bin/milena connect errors ${name} --retry</code> looks out for that, and takes them off this list.
+        </p>`}
+    <//>`;
+}
+
+export default function Pipeline({ name, query: { group } }) {
+  const live = usePolled('/pipelines', { group });
+  const pipeline = live.view?.pipelines.find(each => each.name === name);
+  const all = `#/pipelines${search({ group })}`;
+  const send = (method, body) => ask(method, path`/pipelines/${name}`, { query: { group }, body });
+  const action = (label, meaning) => html`
+    <${Action} label=${label} title="${label} ${name}" isDangerous=${label === 'Reset'} onSubmit=${() => send('POST', { action: label.toLowerCase() })}><p>${meaning}</p><//>`;
+  return html`
+    <${Header} title=${name} within=${[all, 'Pipelines']} note=${pipeline?.connector && `${pipeline.connector}, a ${pipeline.type}`}>
+      ${pipeline && html`
+        ${pipeline.parts.some(({ state }) => state === 'PAUSED' || state === 'STOPPED')
+          ? action('Resume', 'It goes on where it was.')
+          : action('Pause', 'It moves no records until it is resumed.')}
+        ${action('Restart', 'Its connector and tasks start anew, and go on where they were.')}
+        ${action('Reset', 'It forgets its offsets, and copies everything again.')}
+        <${Delete} kind="pipeline" name=${name} onDelete=${() => send('DELETE').then(() => go(all))}>Its settings are lost. Its offsets and topics stay.<//>`}
+    <//>
+    <${Status} of=${live} />
+    ${live.view && !pipeline && html`<div class="card empty">No worker runs a pipeline of this name.</div>`}
+    ${pipeline && html`
+      <${Figures} of=${[['State', words(pipeline.state)], ['Rate', rate(pipeline.rate)], ['Records', number(pipeline.records), 'since its tasks started']]} />
+      ${pipeline.remark && html`<p class="muted"><${Sentence} of=${pipeline.remark} /></p>`}
+      <${Section} title="Tasks"><${Table} label="Tasks" columns=${PARTS} rows=${pipeline.parts} id=${row => row.name}>None has started yet.<//><//>
+      ${pipeline.topics.length > 0 && html`
+        <${Section} title="Topics"><p class="links">${pipeline.topics.map(topic => html`<a href=${path`#/topics/${topic}`}>${topic}</a>`)}</p><//>`}
+      ${pipeline.dead_letter_topic && html`<${DeadLetters} of=${pipeline} />`}`}`;
+}

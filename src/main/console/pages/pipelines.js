@@ -1,0 +1,32 @@
+// The connectors that workers of Kafka Connect run.
+import { html } from '../lib/html.js';
+import { count } from '../lib/format.js';
+import { usePolled } from '../lib/live.js';
+import { Header, Status } from '../parts/layout.js';
+import { CAUSE, HOW_IT_IS, NewPipeline, addressOf } from '../parts/pipeline.js';
+import { Filter, Table, figure, matches, pageOf } from '../parts/table.js';
+
+export default function Pipelines({ query }) {
+  const { group } = query;
+  const live = usePolled('/pipelines', { group });
+  const { pipelines = [], workers = [] } = live.view ?? {};
+  const columns = [
+    { label: 'Pipeline', cell: ({ name }) => html`<a href=${addressOf(name, group)}>${name}</a>` },
+    { label: 'Type', cell: row => row.type },
+    ...HOW_IT_IS,
+    figure('Dead letters', 'dead_letters'),
+    CAUSE,
+  ];
+  return html`
+    <${Header} title="Pipelines" note=${workers.length > 0 && `${count(pipelines.length, 'pipeline')} on ${count(workers.length, 'worker')}`}>
+      ${live.view && html`<${NewPipeline} group=${group} />`}
+    <//>
+    <div class="toolbar"><${Filter} label="Filter pipelines" query=${query} /></div>
+    <${Status} of=${live} />
+    ${live.view && html`
+      <${Table} label="Pipelines" columns=${columns} page=${pageOf(pipelines.filter(({ name }) => matches(name, query)), query)} id=${row => row.name}>
+        ${workers.length === 0
+          ? html`Pipelines bring data from and into other systems. No worker runs: <code>bin/milena connect start --daemon</code>`
+          : query.filter ? 'No pipeline has that in its name.' : 'No pipelines yet.'}
+      <//>`}`;
+}

@@ -1,0 +1,77 @@
+package io.milena.console;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.milena.connect.FileWorker;
+import io.milena.node.TestNode;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The pages of pipelines, with a real worker. */
+@Timeout(300)
+class PipelinesConsoleIT {
+
+  @Test
+  void aPipelineIsTriedAndAppliedAndItsDeadLettersGoBack(@TempDir Path directory) throws Exception {
+    Path copy = directory.resolve("copy");
+    String sink =
+        "connector.class = FileStreamSinkConnector\ntopics = orders\nfile = %s\nerrors.tolerance = all\n"
+            .formatted(copy);
+    try (TestNode node =
+            TestNode.start(
+                directory.resolve("data"),
+                Map.of("milena.http", "127.0.0.1:0", "group.initial.rebalance.delay.ms", "0"));
+        Visitor visitor = new Visitor(directory, node.http())) {
+      try (KafkaProducer<String, String> producer = node.producer(Map.of())) {
+        for (String value : List.of("{\"id\":1}", "{\"id\":2}", "{\"id\":3}", "oops", "ouch")) {
+          producer.send(new ProducerRecord<>("orders", 0, null, value));
+        }
+      }
+      visitor.open("/pipelines", "No worker runs");
+      try (FileWorker _ = new FileWorker(directory, node.bootstrap())) {
+        visitor.sees("0 pipelines on 1 worker");
+        fillIn(visitor, sink + "task.max = 1");
+        visitor.sees("Line 5: nothing reads task.max", "the values are JSON without schemas");
+        visitor.inspect("pipeline-dry-run");
+        visitor.type(
+            "Settings",
+            sink + "value.converter = JsonConverter\nvalue.converter.schemas.enable = false");
+        visitor.press("Dry run");
+        visitor.sees("read: orders null {\"id\":3}");
+        assertThat(copy).doesNotExist();
+        visitor.press("Apply");
+        visitor.sees("State Running", "Records 3", "2 Unrecognized token");
+        visitor.inspect("pipeline");
+
+        visitor.open("/pipelines", "archive sink Running 3");
+        visitor.inspect("pipelines");
+        fillIn(visitor, sink + "value.converter = StringConverter");
+        visitor.sees("This replaces the pipeline archive", "JsonConverter -> StringConverter");
+        visitor.press("Apply");
+        visitor.sees("Records 0");
+        visitor.press("Send 2 back");
+        visitor.press("Preview");
+        visitor.press("Send back");
+        visitor.sees("Records 2");
+        visitor.press("Pause");
+        visitor.sees("It moves no records");
+        visitor.press("Pause");
+        visitor.sees("State Paused");
+      }
+      assertThat(copy).hasContent("{id=1}\n{id=2}\n{id=3}\noops\nouch");
+    }
+  }
+
+  private static void fillIn(Visitor visitor, String settings) throws Exception {
+    visitor.press("New pipeline");
+    visitor.type("Name", "archive");
+    visitor.type("Settings", settings);
+    visitor.press("Dry run");
+  }
+}
