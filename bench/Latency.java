@@ -18,6 +18,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
+import org.apache.kafka.common.utils.Utils;
 
 /**
  * Latencies of the stock Java client in microseconds; Kafka's own tools round to milliseconds.
@@ -37,6 +38,7 @@ public final class Latency {
   private static final int HEADER_BYTES = 16;
 
   private final Map<String, String> options = new HashMap<>();
+  private final Map<String, String> login = new HashMap<>();
   private final Histogram acknowledged = new ConcurrentHistogram(LONGEST_NS, 3);
   private final Histogram arrived = new ConcurrentHistogram(LONGEST_NS, 3);
   private final AtomicInteger failed = new AtomicInteger();
@@ -45,6 +47,9 @@ public final class Latency {
     Latency latency = new Latency();
     for (int i = 1; i + 1 < arguments.length; i += 2) {
       latency.options.put(arguments[i].substring(2), arguments[i + 1]);
+    }
+    if (latency.options.containsKey("command-config")) {
+      latency.login.putAll(Utils.propsToStringMap(Utils.loadProps(latency.options.get("command-config"))));
     }
     switch (arguments[0]) {
       case "single" -> latency.single();
@@ -58,8 +63,15 @@ public final class Latency {
     return Integer.parseInt(options.get(name));
   }
 
+  /** What every client is given, and one more setting. */
+  private Map<String, Object> client(String key, String value) {
+    Map<String, Object> settings = new HashMap<>(Map.of("bootstrap.servers", options.get("bootstrap-server"), key, value));
+    settings.putAll(login);
+    return settings;
+  }
+
   private KafkaProducer<byte[], byte[]> producer() {
-    Map<String, Object> settings = new HashMap<>(Map.of("bootstrap.servers", options.get("bootstrap"), "acks", options.get("acks")));
+    Map<String, Object> settings = client("acks", options.get("acks"));
     if (options.containsKey("transactional-id")) {
       settings.put("transactional.id", options.get("transactional-id"));
     }
@@ -73,7 +85,7 @@ public final class Latency {
   private KafkaConsumer<byte[], byte[]> consumer() {
     KafkaConsumer<byte[], byte[]> consumer =
         new KafkaConsumer<>(
-            Map.of("bootstrap.servers", options.get("bootstrap"), "enable.auto.commit", "false"),
+            client("enable.auto.commit", "false"),
             new ByteArrayDeserializer(),
             new ByteArrayDeserializer());
     String topic = options.get("topic");

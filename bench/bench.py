@@ -19,7 +19,7 @@ import wire
 from machine import say
 from sides import Kafka, Milena, SideFailed
 from tools import HOME, ToolFailed, Tools
-from workloads import http_workloads, workloads
+from workloads import http_workloads, secured_workloads, workloads
 
 QUICK_SCALE, QUICK_RECOVERY_GIB = 0.1, 0.5
 WARM_PASS = 3  # figures from here on are warm: the whole list has run twice before
@@ -29,6 +29,7 @@ def arguments():
     parser = argparse.ArgumentParser(prog='bin/milena bench', description=__doc__)
     parser.add_argument('--quick', action='store_true', help='a few workloads, shorter: a few minutes instead of most of an hour')
     parser.add_argument('--only', default='', metavar='REGEX', help='workloads whose name it finds; also "start" and "recovery"; "http" for those of the HTTP port')
+    parser.add_argument('--secure', action='store_true', help='both sides with TLS, SCRAM and an authorizer; adds some workloads')
     parser.add_argument('--scale', type=float, help='length of the workloads that have no fixed rate; default 1, with --quick %s' % QUICK_SCALE)
     parser.add_argument('--passes', type=int, default=WARM_PASS, help='how often the list runs: the first is cold, from the third on warm (default 3)')
     parser.add_argument('--sides', default='milena,kafka', help='default milena,kafka')
@@ -49,6 +50,8 @@ def arguments():
     chosen.fill_gib = unset(chosen.fill_gib, 2.0, min(8.0, free_gib() / 2))
     chosen.sides = chosen.sides.split(',')
     chosen.http = 'http' in chosen.only
+    if chosen.http and chosen.secure:
+        parser.error('the workloads of the HTTP port do not log in: leave out --secure')
     if not set(chosen.sides) <= {'milena', 'kafka'}:
         parser.error('--sides: milena, kafka, or both with a comma')
     return chosen
@@ -72,7 +75,8 @@ class Bench:
         self.tools = Tools(self.directory)
         ports = {'milena': options.port, 'kafka': options.port + 2}
         kinds = {'milena': Milena, 'kafka': Kafka}
-        self.sides = [kinds[name](os.path.join(self.directory, 'data', name), self.tools, ports[name]) for name in options.sides]
+        self.sides = [kinds[name](os.path.join(self.directory, 'data', name), self.tools, ports[name], options.secure)
+                      for name in options.sides]
         for side in self.sides:
             if options.http and isinstance(side, Milena):
                 side.serve_http(options.port + 1)
@@ -87,7 +91,7 @@ class Bench:
             if isinstance(side, Milena):
                 side.build()
         self._write({'kind': 'run', 'at': time.strftime('%Y-%m-%dT%H:%M:%S%z'), 'arguments': sys.argv[1:], 'scale': self.options.scale,
-                     'processors': os.cpu_count(), 'memory_gib': round(os.sysconf('SC_PAGE_SIZE') * os.sysconf('SC_PHYS_PAGES') / 2 ** 30, 1)})
+                     'secure': self.options.secure, 'processors': os.cpu_count(), 'memory_gib': round(os.sysconf('SC_PAGE_SIZE') * os.sysconf('SC_PHYS_PAGES') / 2 ** 30, 1)})
         try:
             if self.options.fill_gib > 0:
                 say('bench: filling %.1f GiB of page cache ...' % self.options.fill_gib)
@@ -96,6 +100,11 @@ class Bench:
                 for run in range(1, self.options.starts + 1):
                     for side in self.sides if run % 2 else self.sides[::-1]:
                         self._lifecycle(lifecycle.start_and_idle, side, run, 5 if self.options.quick else 10)
+            if self.options.secure and self._wanted('secured-start'):
+                for run in range(1, self.options.starts + 1):
+                    for side in self.sides:
+                        if isinstance(side, Milena):
+                            self._lifecycle(lifecycle.secured_start, side, run)
             self._passes()
             if self._wanted('recovery'):
                 for side in self.sides:  # they ran through the passes, and listen where those that recover will
@@ -144,6 +153,7 @@ class Bench:
 
     def _passes(self):
         known = workloads(self.options.scale) + (http_workloads(self.options.scale) if self.options.http else [])
+        known += secured_workloads(self.options.scale) if self.options.secure else []
         names = {one.name for one in known if self._wanted(one.name) and (one.quick or not self.options.quick)}
         names |= {one.reads for one in known if one.name in names}  # what is read must have been written
         wanted = [one for one in known if one.name in names]
@@ -185,7 +195,7 @@ class Bench:
             topic = 'bench-%s-%d' % (re.sub('[^a-z0-9-]', '-', workload.name), number)
             self._create(side, topic, workload)
         else:
-            wire.await_leaders(side.address, topic, workload.partitions, time.monotonic() + 60)
+            wire.await_leaders(side.endpoint, topic, workload.partitions, time.monotonic() + 60)
         machine.await_calm(side.pid)
         sampler = machine.Sampler(side.pid)
         sampler.start()
@@ -210,14 +220,14 @@ class Bench:
     def _create(side, topic, workload):
         # The default keeps a deleted topic's files for a minute: the disk would fill.
         settings = {'file.delete.delay.ms': '1000', **workload.settings}
-        wire.create_topic(side.address, topic, workload.partitions, settings)
+        wire.create_topic(side.endpoint, topic, workload.partitions, settings)
 
     def _keep_or_delete(self, side, workload, topic, read_later):
         if workload.name in read_later:
             self.topics[side.name, workload.name] = topic
         else:
             self.topics.pop((side.name, workload.reads), None)
-            wire.delete_topic(side.address, topic)
+            wire.delete_topic(side.endpoint, topic)
 
     def _idle(self, number):
         """What each side uses after all that, doing nothing."""
@@ -253,6 +263,9 @@ class Bench:
 
 
 def brief(line):
+    if 'all_served_s' in line:
+        return ('half served in %(half_served_s).2f s, all in %(all_served_s).2f s, %(connections_lost)d lost, %(broker_cpu_s).2f CPU s, '
+                'clients %(tool_cpu_s).2f CPU s, other %(other_cpu_s).1f CPU s' % line)
     parts = ['%.0f records/s' % line['records_per_s']] if 'records_per_s' in line else []
     parts += ['%.2f CPU s/GB' % line['cpu_s_per_gb'], '%.2f CPU s/million' % line['cpu_s_per_million']]
     for name in ('ack', 'e2e'):
@@ -267,8 +280,8 @@ def brief(line):
 def main():
     options = arguments()
     if options.list:
-        known = workloads(options.scale) + http_workloads(options.scale)
-        print('\n'.join(['start', *(one.name for one in known if one.quick or not options.quick), 'idle', 'recovery']))
+        known = workloads(options.scale) + http_workloads(options.scale) + secured_workloads(options.scale)
+        print('\n'.join(['start', 'secured-start', *(one.name for one in known if one.quick or not options.quick), 'idle', 'recovery']))
         return 0
     if options.summarise:
         return report.summarise(options.summarise)

@@ -27,14 +27,30 @@ def start_and_idle(side, run, idle_s):
             'idle_cpu_ms_per_s': round(idle, 2), 'side_cpu_s': round(used, 2)}
 
 
+def secured_start(side, run):
+    """A first and a second start, with security and without, in turns."""
+    line = {'kind': 'secured-start', 'side': side.name, 'run': run, 'side_cpu_s': 0}
+    try:
+        for side.secure in (True, False) if run % 2 else (False, True):
+            side.wipe()
+            for start in 'first', 'again':
+                line['%s_%s_s' % ('secured' if side.secure else 'open', start)] = round(side.start(start), 3)
+                line['side_cpu_s'] += machine.cpu_seconds(side.pid)
+                side.stop()
+    finally:
+        side.stop()
+        side.secure = True
+    return line
+
+
 def recovery(side, gib, run):
     """Fills six partitions, kills the process without warning, and starts it again until a record is acknowledged."""
     side.wipe()
     side.start('first')
     try:
-        wire.create_topic(side.address, 'filled', 6)
+        wire.create_topic(side.endpoint, 'filled', 6)
         records = int(gib * (1 << 20))
-        _, tool_s, _, _ = side.tools.produce(side.bootstrap, 'filled', records, 1024, {
+        _, tool_s, _, _ = side.tools.produce(side.endpoint, 'filled', records, 1024, {
             'acks': '1', 'batch.size': 262_144, 'linger.ms': 20, 'buffer.memory': 134_217_728})
         on_disk, filling_s = log_bytes(side.directory), machine.cpu_seconds(side.pid)
         side.kill()

@@ -49,6 +49,13 @@ TARGETS = [
     Target(r'^recovery$', 'ready_s', 'kill -9 to first acknowledged record', 's', 0.3),
 ]
 
+SECURED_TARGETS = [
+    Target(r'^(read|1k|100b)-(?!.*fsync)', 'cpu_s_per_gb', 'broker CPU', 's/GB', 0.6),
+    Target(r'^connect-', 'all_served_s', 'until all are served', 's', 0.5),
+    Target(r'^connect-', 'broker_cpu_s', 'broker CPU', 's', 0.6),
+]
+SECURED_START_LATER_S = 0.3
+
 
 class Results:
     """figures[phase][workload][side][figure] -> list of values; phase is cold or warm."""
@@ -78,6 +85,10 @@ class Results:
                 self._put('warm', 'start', line['side'], 'first_record_s', line['again_s'])
                 self._put('cold', 'memory', line['side'], 'idle_mib', line['idle_rss_mib'])
                 self._put('cold', 'idle', line['side'], 'cpu_ms_per_s', line['idle_cpu_ms_per_s'])
+            case 'secured-start':
+                for phase, start in ('cold', 'first'), ('warm', 'again'):
+                    for how in 'secured', 'open':
+                        self._put(phase, 'secured-start', line['side'], how, line['%s_%s_s' % (how, start)])
             case 'recovery':
                 self._put('cold', 'recovery', line['side'], 'other_cpu_s', line['other_cpu_s'])
                 self._put('cold', 'recovery', line['side'], 'ready_s', line['ready_s'])
@@ -155,14 +166,33 @@ def _http_rows(results):
     return ['', '| HTTP | | target |', '|---|---|---|', *rows] if rows else []
 
 
+def _secured_start_rows(results):
+    """Not against Kafka: how much later a secured node acknowledges its first record than an open one."""
+    rows = []
+    for phase, title in ('cold', 'an empty directory'), ('warm', 'the same again'):
+        secured, open_ = (results.median(phase, 'secured-start', 'milena', how) for how in ('secured', 'open'))
+        if secured:
+            verdict = 'met' if secured - open_ <= SECURED_START_LATER_S else 'missed'
+            rows.append('| %s | %.2f | %.2f | **%.2f** | ≤ %g | %s |' % (title, secured, open_, secured - open_, SECURED_START_LATER_S, verdict))
+    return ['', '| start to first acknowledged record, s | secured | open | later | target | |', '|---|---|---|---|---|---|', *rows] if rows else []
+
+
+def _targets(results, name):
+    """Those of a workload; in a secured run it has others, where any are set."""
+    for targets in SECURED_TARGETS if results.header.get('secure') else [], TARGETS:
+        if found := [target for target in targets if re.search(target.workloads, name)]:
+            return found
+    return []
+
+
 def summarise(paths):
     results = Results(paths)
     rows = []
     for name in results.names():
-        rows += [row for target in TARGETS if re.search(target.workloads, name) and (row := _row(results, name, target))]
+        rows += [row for target in _targets(results, name) if (row := _row(results, name, target))]
     print('| workload | figure | cold: Milena | Kafka | ratio | warm: Milena | Kafka | ratio | target | | other CPU s, Milena / Kafka: cold; warm |')
     print('|---|---|---|---|---|---|---|---|---|---|---|')
-    print('\n'.join(rows + _fsync_rows(results) + _http_rows(results)))
+    print('\n'.join(rows + _fsync_rows(results) + _http_rows(results) + _secured_start_rows(results)))
     for failure in results.failures:
         print('\nFAILED: pass %d, %s, %s: %s' % (failure['pass'], failure['side'], failure['workload'], failure['error'].splitlines()[0][:300]))
     return 0

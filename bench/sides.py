@@ -1,4 +1,4 @@
-"""The two systems: how each is started, paused, killed and stopped. Both listen on the loopback with default settings."""
+"""The two systems: how each is started, paused, killed and stopped. Both listen on the loopback with default settings, or secured alike."""
 import base64
 import os
 import shutil
@@ -6,12 +6,15 @@ import signal
 import subprocess
 import time
 import uuid
+from pathlib import Path
 
+import login
 import machine
 import wire
 from tools import HOME, STOCK_FLAGS
 
 READY_TIMEOUT_S = 300
+KAFKA_PASSWORD = 'of-the-bench'
 
 
 class SideFailed(Exception):
@@ -24,17 +27,13 @@ class Side:
     name = '?'
     ports = ()
 
-    def __init__(self, directory, tools):
-        self.directory, self.tools = directory, tools
+    def __init__(self, directory, tools, secure):
+        self.directory, self.tools, self.secure = directory, tools, secure
         self.pid, self.paused = None, False
 
     @property
-    def address(self):
-        return '127.0.0.1', self.ports[0]
-
-    @property
-    def bootstrap(self):
-        return '127.0.0.1:%d' % self.ports[0]
+    def endpoint(self):
+        return wire.Endpoint(('127.0.0.1', self.ports[0]), os.path.join(self.directory, 'client.properties') if self.secure else None)
 
     def _launch(self):
         raise NotImplementedError
@@ -55,7 +54,7 @@ class Side:
         begun = time.monotonic()
         self._launch()
         try:
-            wire.first_record(self.address, topic, begun + READY_TIMEOUT_S, new_topic)
+            wire.first_record(self.endpoint, topic, begun + READY_TIMEOUT_S, new_topic)
         except wire.WireError as failure:
             raise SideFailed('%s does not serve: %s; its log is in %s' % (self.name, failure, self.directory)) from None
         took = time.monotonic() - begun
@@ -108,8 +107,8 @@ class Milena(Side):
 
     name = 'milena'
 
-    def __init__(self, directory, tools, port):
-        super().__init__(directory, tools)
+    def __init__(self, directory, tools, port, secure):
+        super().__init__(directory, tools, secure)
         self.ports = (port, port + 10000)  # of clients, of other nodes
         self._command = os.path.join(HOME, 'bin', 'milena')
         self._starter = None
@@ -125,15 +124,21 @@ class Milena(Side):
     def build(self):
         if subprocess.run([self._command, 'prepare'], stdin=subprocess.DEVNULL, stdout=2).returncode:
             raise SystemExit('bench: Milena cannot be built: see above')
+        if self.secure:  # the first start of a secured node makes a cache of its own
+            self.wipe()
+            for command in self._start_command(), [self._command, 'stop', '--data', self.directory]:
+                subprocess.run(command, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, check=True)
+
+    def _start_command(self):
+        secure = ['--secure'] if self.secure else []
+        return [self._command, 'start', '--daemon', '--data', self.directory, '--kafka', str(self.endpoint), *self._http, *secure]
 
     def _launch(self):
         pid_file = os.path.join(self.directory, 'milena.pid')
         if os.path.exists(pid_file):
             os.remove(pid_file)  # of the process before, so that the next one found is the new one
         log = open(os.path.join(self.directory, 'start.log'), 'ab')
-        self._starter = subprocess.Popen(
-            [self._command, 'start', '--daemon', '--data', self.directory, '--kafka', self.bootstrap, *self._http],
-            stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True)
+        self._starter = subprocess.Popen(self._start_command(), stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True)
         log.close()
         deadline = time.monotonic() + 30
         while self.pid is None:
@@ -155,8 +160,8 @@ class Kafka(Side):
 
     name = 'kafka'
 
-    def __init__(self, directory, tools, port):
-        super().__init__(directory, tools)
+    def __init__(self, directory, tools, port, secure):
+        super().__init__(directory, tools, secure)
         self.ports = (port, port + 1)
         self._process = None
 
@@ -165,7 +170,8 @@ class Kafka(Side):
         with open(os.path.join(self.directory, 'server.properties'), 'w') as file:
             file.write('\n'.join([
                 'process.roles=broker,controller', 'node.id=1', 'controller.quorum.bootstrap.servers=' + controller,
-                'listeners=PLAINTEXT://%s,CONTROLLER://%s' % (broker, controller), 'controller.listener.names=CONTROLLER',
+                'listeners=%s://%s,CONTROLLER://%s' % ('SASL_SSL' if self.secure else 'PLAINTEXT', broker, controller),
+                'controller.listener.names=CONTROLLER', *(self._secured() if self.secure else []),
                 'log.dirs=%s/data' % self.directory, 'offsets.topic.replication.factor=1',
                 'transaction.state.log.replication.factor=1', 'transaction.state.log.min.isr=1', '']))
         with open(os.path.join(self.directory, 'log4j2.properties'), 'w') as file:
@@ -175,9 +181,27 @@ class Kafka(Side):
         cluster_id = base64.urlsafe_b64encode(uuid.uuid4().bytes).decode().rstrip('=')
         command = self._java('-Xmx256M') + ['kafka.tools.StorageTool', 'format', '--standalone',
                                            '--cluster-id=' + cluster_id, '--config', self._properties()]
+        if self.secure:
+            command += ['--add-scram', '%s=[name=admin,password=%s]' % (login.MECHANISM, KAFKA_PASSWORD)]
         done = subprocess.run(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
         if done.returncode:
             raise SideFailed("Kafka's directory cannot be formatted: %s" % done.stdout[-1500:])
+
+    def _secured(self):
+        """Makes a certificate and client.properties; settings for the kind of key, the cipher and the authorizer that Milena has."""
+        key, trusted, keystore = (os.path.join(self.directory, name) for name in ('key.pem', 'trusted.pem', 'listener.pem'))
+        subprocess.run(['openssl', 'req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-subj', '/CN=kafka',
+                        '-addext', 'subjectAltName=IP:127.0.0.1', '-keyout', key, '-out', trusted], check=True, capture_output=True)
+        Path(keystore).write_text(Path(key).read_text() + Path(trusted).read_text())
+        login.write_properties(self.endpoint.properties, 'admin', KAFKA_PASSWORD, trusted)
+        return ['listener.security.protocol.map=SASL_SSL:SASL_SSL,CONTROLLER:PLAINTEXT', 'inter.broker.listener.name=SASL_SSL',
+                'ssl.keystore.type=PEM', 'ssl.keystore.location=' + keystore, 'ssl.truststore.type=PEM', 'ssl.truststore.location=' + trusted,
+                'socket.listen.backlog.size=4096',  # with its 50, a crowd would measure how long TCP waits to try again
+                'ssl.cipher.suites=TLS_AES_128_GCM_SHA256', 'sasl.enabled.mechanisms=' + login.MECHANISM,
+                'sasl.mechanism.inter.broker.protocol=' + login.MECHANISM,
+                'listener.name.sasl_ssl.%s.sasl.jaas.config=%s' % (login.MECHANISM.lower(), login.jaas('admin', KAFKA_PASSWORD)),
+                'authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+                'super.users=User:admin;User:ANONYMOUS']  # the broker, at its own controller
 
     def _properties(self):
         return os.path.join(self.directory, 'server.properties')

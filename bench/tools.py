@@ -32,6 +32,10 @@ def find_java():
     return os.path.join(found.stdout.strip(), 'bin')
 
 
+def _reaching(endpoint):
+    return ['--bootstrap-server', endpoint] + (['--command-config', endpoint.properties] if endpoint.properties else [])
+
+
 class Tools:
     """Runs one tool at a time. Everything it needs lies in a directory that may be kept between runs."""
 
@@ -102,10 +106,10 @@ class Tools:
             raise ToolFailed('%s ended with %d: %s' % (main, self._current.returncode, text[-1500:]))
         return text, usage.ru_utime + usage.ru_stime
 
-    def produce(self, bootstrap, topic, records, size_bytes, settings, per_second=-1):
+    def produce(self, endpoint, topic, records, size_bytes, settings, per_second=-1):
         """ProducerPerformance; the figures are of its steady state, after a fifth of the records."""
         text, cpu_s = self._run(self.jars('tools'), 'org.apache.kafka.tools.ProducerPerformance', [
-            '--bootstrap-server', bootstrap, '--topic', topic, '--num-records', records, '--throughput', per_second,
+            *_reaching(endpoint), '--topic', topic, '--num-records', records, '--throughput', per_second,
             '--payload-file', self.payloads(size_bytes), '--warmup-records', records // 5, '--reporting-interval', 3600_000,
             '--command-property', *('%s=%s' % pair for pair in settings.items())])
         found = [line for line in text.splitlines() if _PRODUCED.search(line)]
@@ -116,10 +120,10 @@ class Tools:
         return {'records_per_s': rate, 'ack_mean_us': mean * 1000, 'ack_max_us': longest * 1000, 'ack_p50_us': p50 * 1000,
                 'ack_p99_us': p99 * 1000, 'ack_p999_us': p999 * 1000}, cpu_s, records, records * size_bytes
 
-    def consume(self, bootstrap, topic, records, size_bytes):
+    def consume(self, endpoint, topic, records, size_bytes):
         """ConsumerPerformance, in a group of its own, from the beginning."""
         text, cpu_s = self._run(self.jars('tools'), 'org.apache.kafka.tools.ConsumerPerformance', [
-            '--bootstrap-server', bootstrap, '--topic', topic, '--num-records', records, '--hide-header',
+            *_reaching(endpoint), '--topic', topic, '--num-records', records, '--hide-header',
             '--timeout', 30_000, '--reporting-interval', 3600_000])
         rows = [line.split(',') for line in text.splitlines() if line.count(',') >= 9]
         if not rows or int(rows[-1][4]) < records:
@@ -127,9 +131,9 @@ class Tools:
         row = rows[-1]  # start, end, MB, MB/s, records, records/s, rebalance ms, fetch ms, fetch MB/s, fetch records/s
         return {'records_per_s': float(row[9]), 'rebalance_ms': int(row[6])}, cpu_s, int(row[4]), int(row[4]) * size_bytes
 
-    def latency(self, mode, bootstrap, topic, size_bytes, **options):
+    def latency(self, mode, endpoint, topic, size_bytes, **options):
         """Latency.java: what the perf tools round to milliseconds, in microseconds."""
-        arguments = [mode, '--bootstrap', bootstrap, '--topic', topic, '--size', size_bytes]
+        arguments = [mode, *_reaching(endpoint), '--topic', topic, '--size', size_bytes]
         for name, value in options.items():
             arguments += ['--' + name, value]
         text, cpu_s = self._run(self._classes + os.pathsep + self.jars('broker'), 'Latency', arguments)

@@ -5,14 +5,27 @@ Start-up is timed with it: a request of a few bytes every few milliseconds costs
 import socket
 import struct
 import time
+from typing import NamedTuple, Optional
 
-PRODUCE, METADATA, CREATE_TOPICS, DELETE_TOPICS = 0, 3, 19, 20
+import login
+
+PRODUCE, METADATA, SASL_HANDSHAKE, API_VERSIONS, CREATE_TOPICS, DELETE_TOPICS, SASL_AUTHENTICATE = 0, 3, 17, 18, 19, 20, 36
 NONE, UNSUPPORTED, INVALID_CONFIG = 0, 35, 40
 CREATE_AGAIN = {6, 7, 14, 15, 38, 41}  # no leader, timed out, loading, no coordinator, too few brokers yet, not controller
 
 
 class WireError(Exception):
     """The server answered with an error, or not at all."""
+
+
+class Endpoint(NamedTuple):
+    """Where clients connect, and how."""
+
+    address: tuple  # host, port
+    properties: Optional[str]  # a client.properties, where they log in over TLS
+
+    def __str__(self):
+        return '%s:%d' % self.address
 
 
 class _Writer:
@@ -35,16 +48,16 @@ class _Writer:
 
 
 class _Reader:
-    def __init__(self, data):
-        self.data, self.at = data, 0
+    def __init__(self, answer):
+        self.data, self.at = answer, 8  # after size and correlation id
 
     def take(self, layout):
         values = struct.unpack_from('>' + layout, self.data, self.at)
         self.at += struct.calcsize('>' + layout)
         return values[0] if len(values) == 1 else values
 
-    def text(self):
-        size = self.take('h')
+    def text(self, size_layout='h'):
+        size = self.take(size_layout)
         if size < 0:
             return None
         self.at += size
@@ -54,25 +67,65 @@ class _Reader:
         return range(self.take('i'))
 
 
-def _request(address, api_key, version, body, timeout_s):
+def _frame(api_key, version, body):
     header = _Writer().put('hhi', api_key, version, 1).text('milena-bench').bytes()
-    with socket.create_connection(address, timeout_s) as connection:
-        connection.settimeout(timeout_s)
-        connection.sendall(struct.pack('>i', len(header) + len(body)) + header + body)
-        answer = connection.makefile('rb')
-        size = answer.read(4)
-        data = answer.read(struct.unpack('>i', size)[0]) if len(size) == 4 else b''
-        if len(data) < 4:
-            raise WireError('%s:%d closed the connection' % address)
-        reader = _Reader(data)
-        reader.take('i')  # correlation id
-        return reader
+    return struct.pack('>i', len(header) + len(body)) + header + body
 
 
-def leaders(address, topic, timeout_s=5.0):
-    """The leader's node id of every partition of a topic, -1 for none; an empty list when there is no such topic."""
-    body = _Writer().put('i', 1).text(topic).put('?', False).bytes()
-    reader = _request(address, METADATA, 4, body, timeout_s)
+def is_whole(answer):
+    return len(answer) >= 4 + int.from_bytes(answer[:4], 'big')
+
+
+def login_steps(user, password):
+    """Yields each request of a login, as stock clients do it, and is sent its answer; yields None at the end."""
+    def authenticate(message):
+        reader = _Reader((yield _frame(SASL_AUTHENTICATE, 1, struct.pack('>i', len(message)) + message.encode())))
+        error, reason = reader.take('h'), reader.text()
+        if error != NONE:
+            raise WireError('%s cannot log in: error %d, %s' % (user, error, reason))
+        return reader.text('i')
+
+    yield _frame(API_VERSIONS, 0, b'')
+    yield _frame(SASL_HANDSHAKE, 1, _Writer().text(login.MECHANISM).bytes())
+    scram = login.Scram(user, password)
+    challenge = yield from authenticate(scram.first())
+    yield from authenticate(scram.final(challenge))
+    yield None
+
+
+def _exchange(endpoint, request, timeout_s):
+    """The answer, on a connection of its own."""
+    def ask(frame):
+        connection.sendall(frame)
+        data = b''
+        while not is_whole(data):
+            more = connection.recv(1 << 16)
+            if not more:
+                raise WireError('%s closed the connection' % str(endpoint))
+            data += more
+        return data
+
+    plain = socket.create_connection(endpoint.address, timeout_s)
+    plain.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+    with login.tls().wrap_socket(plain) if endpoint.properties else plain as connection:
+        if endpoint.properties:
+            steps, answer = login_steps(*login.credentials(endpoint.properties)), None
+            while step := steps.send(answer):
+                answer = ask(step)
+        return ask(request)
+
+
+def _request(endpoint, api_key, version, body, timeout_s):
+    return _Reader(_exchange(endpoint, _frame(api_key, version, body), timeout_s))
+
+
+def leaders_request(topic):
+    return _frame(METADATA, 4, _Writer().put('i', 1).text(topic).put('?', False).bytes())
+
+
+def leaders_in(answer):
+    """The leader's node id of every partition of the topic, -1 for none; an empty list when there is no such topic."""
+    reader = _Reader(answer)
     reader.take('i')
     for _ in reader.each():
         reader.take('i'), reader.text(), reader.take('i'), reader.text()
@@ -89,7 +142,7 @@ def leaders(address, topic, timeout_s=5.0):
     return found
 
 
-def create_topic(address, name, partitions, settings=None, timeout_s=60.0):
+def create_topic(endpoint, name, partitions, settings=None, timeout_s=60.0):
     """Creates a topic and waits until every partition has a leader."""
     settings = settings or {}
     body = _Writer().put('i', 1).text(name).put('ihi', partitions, -1, 0).put('i', len(settings))
@@ -99,7 +152,7 @@ def create_topic(address, name, partitions, settings=None, timeout_s=60.0):
     deadline = time.monotonic() + timeout_s
     while True:
         try:
-            reader = _request(address, CREATE_TOPICS, 4, body.bytes(), timeout_s)
+            reader = _request(endpoint, CREATE_TOPICS, 4, body.bytes(), timeout_s)
             reader.take('ii'), reader.text()
             error, message = reader.take('h'), reader.text()
         except (OSError, WireError) as failure:
@@ -109,13 +162,13 @@ def create_topic(address, name, partitions, settings=None, timeout_s=60.0):
         time.sleep(0.01)
     if error != NONE:
         raise WireError('topic %s cannot be created: error %d, %s' % (name, error, message))
-    await_leaders(address, name, partitions, deadline)
+    await_leaders(endpoint, name, partitions, deadline)
 
 
-def await_leaders(address, topic, partitions, deadline):
+def await_leaders(endpoint, topic, partitions, deadline):
     while True:
         try:
-            found = leaders(address, topic)
+            found = leaders_in(_exchange(endpoint, leaders_request(topic), 5.0))
         except (OSError, WireError):
             found = []
         if len(found) == partitions and min(found) >= 0:
@@ -125,9 +178,9 @@ def await_leaders(address, topic, partitions, deadline):
         time.sleep(0.005)
 
 
-def delete_topic(address, name):
+def delete_topic(endpoint, name):
     body = _Writer().put('i', 1).text(name).put('i', 30_000).bytes()
-    reader = _request(address, DELETE_TOPICS, 1, body, 60.0)
+    reader = _request(endpoint, DELETE_TOPICS, 1, body, 60.0)
     reader.take('ii'), reader.text()
     return reader.take('h')
 
@@ -152,30 +205,30 @@ def _batch_of_one(value):
     return struct.pack('>qi', 0, len(rest)) + rest
 
 
-def produce_one(address, topic, timeout_s=10.0):
+def produce_one(endpoint, topic, timeout_s=10.0):
     """Produces one record to partition 0 with acks=all; Kafka's error code."""
     records = _batch_of_one(b'hello')
     body = _Writer().text(None).put('hi', -1, 10_000).put('i', 1).text(topic).put('iii', 1, 0, len(records)).bytes() + records
-    reader = _request(address, PRODUCE, 3, body, timeout_s)
+    reader = _request(endpoint, PRODUCE, 3, body, timeout_s)
     reader.take('i'), reader.text(), reader.take('ii')
     return reader.take('h')
 
 
-def first_record(address, topic, deadline, new_topic=True):
+def first_record(endpoint, topic, deadline, new_topic=True):
     """Waits until a record is acknowledged, creating the topic first if it is new."""
     while True:
         try:
-            with socket.create_connection(address, 1.0):
+            with socket.create_connection(endpoint.address, 1.0):
                 break
         except OSError:
             if time.monotonic() > deadline:
-                raise WireError('nothing listens on %s:%d' % address) from None
+                raise WireError('nothing listens on %s:%d' % endpoint.address) from None
             time.sleep(0.004)
     if new_topic:
-        create_topic(address, topic, 1, timeout_s=deadline - time.monotonic())
+        create_topic(endpoint, topic, 1, timeout_s=deadline - time.monotonic())
     while True:
         try:
-            error = produce_one(address, topic)
+            error = produce_one(endpoint, topic)
         except (OSError, WireError) as failure:
             error = failure
         if error == NONE:

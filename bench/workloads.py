@@ -2,6 +2,7 @@
 from dataclasses import dataclass, field
 from typing import Callable, Optional
 
+import crowd
 import http_load
 
 KIB, SMALL = 1024, 100
@@ -13,14 +14,14 @@ class Workload:
 
     name: str
     partitions: int
-    run: Callable  # (tools, bootstrap, topic) -> figures, CPU seconds of the tool, records, bytes of their values
+    run: Callable  # (tools, endpoint, topic) -> figures, CPU seconds of the tool, records, bytes of their values
     reads: Optional[str] = None
     settings: dict = field(default_factory=dict)  # of the topic
     sides: tuple = ('milena', 'kafka')
     quick: bool = False
 
     def measure(self, tools, side, topic):
-        return self.run(tools, side.bootstrap, topic)
+        return self.run(tools, side.endpoint, topic)
 
 
 @dataclass
@@ -31,7 +32,7 @@ class HttpWorkload(Workload):
     kafka: Optional[Callable] = None  # what Kafka does in its place, as run of other workloads
 
     def measure(self, tools, side, topic):
-        return self.run(side, topic) if side.name == 'milena' else self.kafka(tools, side.bootstrap, topic)
+        return self.run(side, topic) if side.name == 'milena' else self.kafka(tools, side.endpoint, topic)
 
 
 def http_workloads(scale):
@@ -39,14 +40,25 @@ def http_workloads(scale):
     read, sent = max(2000, int(400_000 * scale)), max(2000, int(1_000_000 * scale))
     batches = {'acks': 'all', 'linger.ms': 5, 'batch.size': http_load.BATCH * (KIB + 16)}
     return [
-        Workload('http-to-read-1k', 1, lambda tools, bootstrap, topic: tools.produce(bootstrap, topic, read, KIB, {'acks': '1'}), quick=True),
+        Workload('http-to-read-1k', 1, lambda tools, endpoint, topic: tools.produce(endpoint, topic, read, KIB, {'acks': '1'}), quick=True),
         HttpWorkload('http-read-1k', 1, lambda side, topic: http_load.read_segments(side.http, topic, read, KIB), reads='http-to-read-1k',
                      quick=True, sides=('milena', 'kafka'),
-                     kafka=lambda tools, bootstrap, topic: tools.consume(bootstrap, topic, read, KIB)),
+                     kafka=lambda tools, endpoint, topic: tools.consume(endpoint, topic, read, KIB)),
         HttpWorkload('http-json-1k', 1, lambda side, topic: http_load.produce_json(side.http, topic, sent, KIB), quick=True),
-        Workload('http-json-1k-by-kafka', 1, lambda tools, bootstrap, topic: tools.produce(bootstrap, topic, sent, KIB, batches),
+        Workload('http-json-1k-by-kafka', 1, lambda tools, endpoint, topic: tools.produce(endpoint, topic, sent, KIB, batches),
                  sides=('milena',), quick=True),
         HttpWorkload('http-idle-streams', 1, lambda side, topic: http_load.idle_streams(side.http, topic, side.pid), quick=True),
+    ]
+
+
+def secured_workloads(scale):
+    """Only where clients log in. Reading is longer than elsewhere: compiling the JDK's TLS costs more than a short read does."""
+    records = max(2000, int(2_500_000 * scale))
+    large_batches = {'acks': '1', 'batch.size': 262_144, 'linger.ms': 20}
+    return [
+        Workload('1k-6p-bulk', 6, lambda tools, endpoint, topic: tools.produce(endpoint, topic, records, KIB, large_batches)),
+        Workload('read-1k-6p-bulk', 6, lambda tools, endpoint, topic: tools.consume(endpoint, topic, records, KIB), reads='1k-6p-bulk'),
+        Workload('connect-2000', 1, lambda tools, endpoint, topic: crowd.connect(endpoint, topic, 2000), quick=True),
     ]
 
 
@@ -60,11 +72,11 @@ def workloads(scale):
     def produce(name, size, partitions, acks, codec='none', quick=False, read=False, **more):
         records = kib_records if size == KIB else small_records
         producer = {'acks': acks, 'compression.type': codec}
-        found.append(Workload(name, partitions, lambda tools, bootstrap, topic: tools.produce(
-            bootstrap, topic, records, size, producer), quick=quick, **more))
+        found.append(Workload(name, partitions, lambda tools, endpoint, topic: tools.produce(
+            endpoint, topic, records, size, producer), quick=quick, **more))
         if read:
-            found.append(Workload('read-' + name, partitions, lambda tools, bootstrap, topic: tools.consume(
-                bootstrap, topic, records, size), reads=name, quick=quick))
+            found.append(Workload('read-' + name, partitions, lambda tools, endpoint, topic: tools.consume(
+                endpoint, topic, records, size), reads=name, quick=quick))
 
     produce('1k-1p-acks1', KIB, 1, '1')
     produce('1k-6p-acks1', KIB, 6, '1', quick=True, read=True)
@@ -81,22 +93,22 @@ def workloads(scale):
     produce('100b-6p-all-lz4', SMALL, 6, 'all', 'lz4')
 
     for acks, label in (('1', 'acks1'), ('all', 'all')):
-        found.append(Workload('requests-100b-1p-' + label, 1, lambda tools, bootstrap, topic, acks=acks: tools.produce(
-            bootstrap, topic, requests, SMALL, {'acks': acks, 'linger.ms': 0, 'batch.size': 0}), quick=acks == '1'))
+        found.append(Workload('requests-100b-1p-' + label, 1, lambda tools, endpoint, topic, acks=acks: tools.produce(
+            endpoint, topic, requests, SMALL, {'acks': acks, 'linger.ms': 0, 'batch.size': 0}), quick=acks == '1'))
     for acks, label in (('1', 'acks1'), ('all', 'all')):
-        found.append(Workload('single-100b-1p-' + label, 1, lambda tools, bootstrap, topic, acks=acks: tools.latency(
-            'single', bootstrap, topic, SMALL, acks=acks, linger=0, count=max(500, int(6000 * scale)),
+        found.append(Workload('single-100b-1p-' + label, 1, lambda tools, endpoint, topic, acks=acks: tools.latency(
+            'single', endpoint, topic, SMALL, acks=acks, linger=0, count=max(500, int(6000 * scale)),
             warmup=max(200, int(2000 * scale))), quick=acks == 'all'))
-    found.append(Workload('paced-5k/s-1k-6p-all', 6, lambda tools, bootstrap, topic: tools.latency(
-        'paced', bootstrap, topic, KIB, acks='all', rate=5000, seconds=seconds, warmup=max(2, seconds // 3), producers=1,
+    found.append(Workload('paced-5k/s-1k-6p-all', 6, lambda tools, endpoint, topic: tools.latency(
+        'paced', endpoint, topic, KIB, acks='all', rate=5000, seconds=seconds, warmup=max(2, seconds // 3), producers=1,
         read='true'), quick=True))
-    found.append(Workload('paced-tool-5k/s-1k-6p-acks1', 6, lambda tools, bootstrap, topic: tools.produce(
-        bootstrap, topic, 5000 * seconds, KIB, {'acks': '1'}, per_second=5000)))
-    found.append(Workload('producers-50-100b-6p-acks1', 6, lambda tools, bootstrap, topic: tools.latency(
-        'paced', bootstrap, topic, SMALL, acks='1', linger=0, rate=2000, seconds=max(3, seconds // 2),
+    found.append(Workload('paced-tool-5k/s-1k-6p-acks1', 6, lambda tools, endpoint, topic: tools.produce(
+        endpoint, topic, 5000 * seconds, KIB, {'acks': '1'}, per_second=5000)))
+    found.append(Workload('producers-50-100b-6p-acks1', 6, lambda tools, endpoint, topic: tools.latency(
+        'paced', endpoint, topic, SMALL, acks='1', linger=0, rate=2000, seconds=max(3, seconds // 2),
         warmup=max(2, seconds // 4), producers=50, read='false')))
     for records in (100, 10_000):
-        found.append(Workload('transactions-%d-100b-6p' % records, 6, lambda tools, bootstrap, topic, records=records: tools.latency(
-            'transactions', bootstrap, topic, SMALL, acks='all', records=records, seconds=seconds, warmup=max(2, seconds // 3),
+        found.append(Workload('transactions-%d-100b-6p' % records, 6, lambda tools, endpoint, topic, records=records: tools.latency(
+            'transactions', endpoint, topic, SMALL, acks='all', records=records, seconds=seconds, warmup=max(2, seconds // 3),
             **{'transactional-id': 'bench'}), quick=records == 100))
     return found

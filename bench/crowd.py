@@ -1,0 +1,78 @@
+"""Many clients that connect at the same moment, as after a restart. One thread of this process plays them all, at little cost."""
+import contextlib
+import resource
+import selectors
+import socket
+import ssl
+import time
+
+import login
+import wire
+from tools import ToolFailed
+
+TIMEOUT_S = 120
+
+
+def connect(endpoint, topic, clients):
+    """Each does a full TLS handshake, logs in and asks for the topic's leaders. All stay until the last has its answer."""
+    _, files_max = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
+    credentials = login.credentials(endpoint.properties)
+    with contextlib.ExitStack() as opened, selectors.DefaultSelector() as selector:
+        def begin():
+            connection = opened.enter_context(socket.socket())
+            connection.setblocking(False)
+            connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+            connection.connect_ex(endpoint.address)
+            selector.register(connection.fileno(), selectors.EVENT_WRITE, _client(connection, opened, credentials, topic))
+
+        cpu, begun, served_s, lost = time.process_time(), time.monotonic(), [], 0
+        for _ in range(clients):
+            begin()
+        while len(served_s) < clients:
+            if time.monotonic() - begun > TIMEOUT_S:
+                raise ToolFailed('only %d of %d clients were served in %d s' % (len(served_s), clients, TIMEOUT_S))
+            for key, _ in selector.select(1):
+                try:
+                    next(key.data)
+                    selector.modify(key.fd, selectors.EVENT_READ, key.data)
+                except StopIteration:
+                    selector.unregister(key.fd)
+                    served_s.append(time.monotonic() - begun)
+                except (ConnectionError, ssl.SSLEOFError):  # it tries again, as stock clients do
+                    selector.unregister(key.fd)
+                    lost += 1
+                    begin()
+    figures = {'connections_lost': lost, 'all_served_s': round(served_s[-1], 3), 'half_served_s': round(served_s[clients // 2], 3)}
+    return figures, time.process_time() - cpu, clients, clients
+
+
+def _client(plain, opened, credentials, topic):
+    """Yields whenever it waits for the server. What it sends is so little that a socket always takes it."""
+    connection = opened.enter_context(login.tls().wrap_socket(plain, do_handshake_on_connect=False))
+    yield from _when_ready(connection.do_handshake)
+    steps, answer = wire.login_steps(*credentials), None
+    while request := steps.send(answer):
+        answer = yield from _ask(connection, request)
+    if not wire.leaders_in((yield from _ask(connection, wire.leaders_request(topic)))):
+        raise ToolFailed('a client that has logged in was not told of topic %s' % topic)
+
+
+def _ask(connection, request):
+    connection.sendall(request)
+    yield
+    data = b''
+    while not wire.is_whole(data):
+        more = yield from _when_ready(lambda: connection.recv(1 << 14))
+        if not more:
+            raise ConnectionError('the server closed a connection')
+        data += more
+    return data
+
+
+def _when_ready(attempt):
+    while True:
+        try:
+            return attempt()
+        except ssl.SSLWantReadError:
+            yield
