@@ -31,6 +31,9 @@ public final class Main {
     NodeLogging.use();
     // Names of nodes that are just being made are looked up again after a second, not after ten.
     Security.setProperty("networkaddress.cache.negative.ttl", "1");
+    // Kafka's code hands a key in PEM to the JDK by a key store, which encrypts and decrypts it in
+    // 10,000 rounds. These protect nothing: it stays in memory, and a node writes no key store.
+    Security.setProperty("keystore.pkcs12.keyPbeIterationCount", "1");
     OwnFiles files = OwnFiles.of(arguments);
     Node node;
     Optional<FirstStart> first;
