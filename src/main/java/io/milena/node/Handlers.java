@@ -15,6 +15,7 @@ import io.milena.wire.handler.LeaderLookup;
 import io.milena.wire.handler.NodeIdentity;
 import io.milena.wire.handler.PrivateApi;
 import io.milena.wire.handler.configs.AlterConfigsHandler;
+import io.milena.wire.handler.configs.ConfigCheck;
 import io.milena.wire.handler.configs.DescribeConfigsHandler;
 import io.milena.wire.handler.configs.IncrementalAlterConfigsHandler;
 import io.milena.wire.handler.configs.ListConfigResourcesHandler;
@@ -113,6 +114,7 @@ final class Handlers {
       BatchInspector inspector,
       NodeLogDirectories directories,
       TokenHandlers.Settings tokens,
+      ConfigCheck configCheck,
       Clock clock) {
     MetadataService metadata = member.service();
     FetchSessions sessions =
@@ -152,8 +154,8 @@ final class Handlers {
     handlers.addAll(ChangeVoterHandlers.all(metadata));
     handlers.add(new DescribeConfigsHandler(metadata, identity, NodeLogging::levels));
     handlers.add(new ListConfigResourcesHandler(metadata));
-    handlers.add(new AlterConfigsHandler(metadata));
-    handlers.add(new IncrementalAlterConfigsHandler(metadata));
+    handlers.add(new AlterConfigsHandler(metadata, configCheck));
+    handlers.add(new IncrementalAlterConfigsHandler(metadata, configCheck));
     handlers.add(new DescribeClusterHandler(metadata, identity));
     handlers.add(new DescribeTopicPartitionsHandler(metadata, identity));
     handlers.add(new DescribeLogDirsHandler(replicas, directories));

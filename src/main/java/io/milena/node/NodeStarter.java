@@ -37,6 +37,7 @@ import io.milena.metadata.image.NodeImage.ClusterAddress;
 import io.milena.metadata.placement.ReplicaRoom;
 import io.milena.monitor.Sample;
 import io.milena.node.caching.WarmUp;
+import io.milena.node.certificates.CertificateCheck;
 import io.milena.node.certificates.NodeCertificates;
 import io.milena.node.certificates.Securing;
 import io.milena.node.disks.DataDirectory;
@@ -325,6 +326,8 @@ final class NodeStarter {
             schemas.validation(),
             new NodeLogDirectories(directories, replicas),
             tokens,
+            new CertificateCheck(
+                config.security(), metadata, identity.staticConfig(), threads.io()),
             clock);
     schemas.readBy(apis);
     HttpListener http = new HttpListener(config);

@@ -1,6 +1,7 @@
 package io.milena.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.milena.wire.TestCertificates;
 import io.milena.wire.transport.ShownCertificates;
@@ -26,6 +27,7 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.InvalidRequestException;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -41,6 +43,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class TlsNodesTest {
 
   private static final String TOPIC = "encrypted";
+  private static final ConfigResource FIRST = new ConfigResource(ConfigResource.Type.BROKER, "1");
 
   @TempDir static Path directory;
   private static TestCertificates authority;
@@ -156,7 +159,13 @@ class TlsNodesTest {
 
       X509Certificate fromFile = shown();
       Path other = authority.keyStore("other");
-      change(admin, "ssl.keystore.location", other.toString());
+      assertThatThrownBy(() -> change(admin, "ssl.keystore.location", other.toString()))
+          .hasCauseInstanceOf(InvalidRequestException.class)
+          .hasMessageContaining("ssl.allow.dn.changes");
+      assertThatThrownBy(() -> change(admin, "ssl.keystore.password", "a guess"))
+          .hasMessageContaining("check ssl.keystore.location")
+          .hasMessageNotContaining("a guess");
+      assertThat(first.node().metadata().service().image().overrides(FIRST)).isEmpty();
       assertThat(shown()).as("another subject is refused").isEqualTo(fromFile);
       java.nio.file.Files.move(authority.keyStore("node1"), directory.resolve("moved.p12"));
       change(admin, "ssl.keystore.location", directory.resolve("moved.p12").toString());
@@ -174,7 +183,7 @@ class TlsNodesTest {
     admin
         .incrementalAlterConfigs(
             Map.of(
-                new ConfigResource(ConfigResource.Type.BROKER, "1"),
+                FIRST,
                 List.of(
                     new AlterConfigOp(
                         new ConfigEntry("listener.name.ssl." + name, value),

@@ -7,6 +7,7 @@ import io.milena.wire.login.Logins;
 import io.milena.wire.transport.TlsContext;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
@@ -121,6 +122,16 @@ public final class NodeSecurity {
   /** Whether there are certificates that may have to be renewed. */
   public boolean hasCertificates() {
     return !tls.isEmpty();
+  }
+
+  /** Why a listener could not take these settings over, if one could not; reads files. */
+  public synchronized Optional<String> refusal(Map<String, String> proposed) {
+    try {
+      tls.values().forEach(context -> context.check(proposed));
+      return Optional.empty();
+    } catch (ConfigException wrong) {
+      return Optional.of(String.valueOf(wrong.getMessage()));
+    }
   }
 
   /** Takes over what AlterConfigs has changed; reads files. */

@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLSession;
 import javax.net.ssl.SSLSocket;
@@ -86,10 +87,25 @@ public final class TlsContext {
    * @throws ConfigException that says what is wrong with them: what was there holds on
    */
   public boolean renew(Map<String, String> settings) {
+    Optional<Loaded> newest = renewed(settings);
+    newest.ifPresent(taken -> loaded = taken);
+    return newest.isPresent();
+  }
+
+  /**
+   * Tries what {@link #renew} would take over, and changes nothing.
+   *
+   * @throws ConfigException that says what is wrong with them
+   */
+  public void check(Map<String, String> settings) {
+    var _ = renewed(settings);
+  }
+
+  private Optional<Loaded> renewed(Map<String, String> settings) {
     Loaded current = loaded;
     Map<String, Object> newest = parse(settings);
     if (!current.engines().shouldBeRebuilt(newest)) {
-      return false;
+      return Optional.empty();
     }
     requireFiles(newest);
     try {
@@ -97,8 +113,7 @@ public final class TlsContext {
     } catch (KafkaException refused) {
       throw explained(refused, newest);
     }
-    loaded = load(newest);
-    return true;
+    return Optional.of(load(newest));
   }
 
   private Map<String, Object> parse(Map<String, String> settings) {

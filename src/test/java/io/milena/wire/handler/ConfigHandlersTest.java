@@ -3,6 +3,7 @@ package io.milena.wire.handler;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.wire.handler.configs.AlterConfigsHandler;
+import io.milena.wire.handler.configs.ConfigCheck;
 import io.milena.wire.handler.configs.DescribeConfigsHandler;
 import io.milena.wire.handler.configs.IncrementalAlterConfigsHandler;
 import java.util.ArrayList;
@@ -44,9 +45,9 @@ class ConfigHandlersTest {
   private final TestConnection connection = TestConnection.onInsideListener();
   private final DescribeConfigsHandler describe =
       new DescribeConfigsHandler(metadata, node, () -> Map.of("root", "WARN"));
-  private final AlterConfigsHandler alter = new AlterConfigsHandler(metadata);
+  private final AlterConfigsHandler alter = new AlterConfigsHandler(metadata, ConfigCheck.NONE);
   private final IncrementalAlterConfigsHandler incremental =
-      new IncrementalAlterConfigsHandler(metadata);
+      new IncrementalAlterConfigsHandler(metadata, ConfigCheck.NONE);
 
   ConfigHandlersTest() {
     metadata.topic("t", 1, 1);
@@ -360,7 +361,7 @@ class ConfigHandlersTest {
   void withoutMetadataLeaderChangesTimeOut() {
     IncrementalAlterConfigsResponseData response =
         connection.ask(
-            new IncrementalAlterConfigsHandler(metadata.withoutLeader()),
+            new IncrementalAlterConfigsHandler(metadata.withoutLeader(), ConfigCheck.NONE),
             1,
             changing(change(resource(2, "t"), SET, "retention.ms", "1")));
     assertThat(response.responses().getFirst().errorCode())

@@ -21,8 +21,8 @@ public final class AlterConfigsHandler implements ApiHandler {
 
   private final ConfigAlteration alteration;
 
-  public AlterConfigsHandler(MetadataService metadata) {
-    this.alteration = new ConfigAlteration(metadata);
+  public AlterConfigsHandler(MetadataService metadata, ConfigCheck check) {
+    this.alteration = new ConfigAlteration(metadata, check);
   }
 
   @Override

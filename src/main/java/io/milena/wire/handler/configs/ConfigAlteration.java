@@ -11,6 +11,7 @@ import io.milena.wire.handler.RequestContext;
 import io.milena.wire.handler.Stages;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
@@ -27,16 +28,24 @@ import org.jspecify.annotations.Nullable;
 final class ConfigAlteration {
 
   private final MetadataService metadata;
+  private final ConfigCheck check;
 
-  ConfigAlteration(MetadataService metadata) {
+  ConfigAlteration(MetadataService metadata, ConfigCheck check) {
     this.metadata = metadata;
+    this.check = check;
   }
 
   /**
    * @param type code of {@link ConfigResource.Type} as the client sent it
    * @param refusal why the metadata group cannot be asked for it, empty if it can
    */
-  record Item(byte type, String name, List<ConfigChange> changes, String refusal) {}
+  record Item(byte type, String name, List<ConfigChange> changes, String refusal) {
+
+    private ConfigChanges toChanges(boolean replaceAll) {
+      return new ConfigChanges(
+          new ConfigResource(ConfigResource.Type.forId(type), name), changes, replaceAll);
+    }
+  }
 
   /** Result of an item, of the same type and name. */
   private record Result(byte type, String name, Errors error, String message) {}
@@ -75,27 +84,53 @@ final class ConfigAlteration {
 
   private CompletionStage<List<Result>> alter(
       RequestContext context, List<Item> items, boolean replaceAll, boolean validateOnly) {
-    List<Result> refused = new ArrayList<>();
-    List<Item> asked = new ArrayList<>();
-    List<ConfigChanges> resources = new ArrayList<>();
-    for (Item item : items) {
-      ConfigResource.Type type = ConfigResource.Type.forId(item.type());
-      Errors unauthorized =
-          ConfigRights.check(context, AclOperation.ALTER_CONFIGS, type, item.name());
-      String refusal = item.refusal().isEmpty() ? unsupported(item) : item.refusal();
-      if (unauthorized != Errors.NONE) {
-        refused.add(new Result(item.type(), item.name(), unauthorized, unauthorized.message()));
-      } else if (refusal.isEmpty()) {
-        asked.add(item);
-        resources.add(
-            new ConfigChanges(new ConfigResource(type, item.name()), item.changes(), replaceAll));
-      } else {
-        refused.add(new Result(item.type(), item.name(), Errors.INVALID_REQUEST, refusal));
-      }
+    List<CompletableFuture<Optional<Result>>> refusals =
+        items.stream()
+            .map(item -> refusal(context, item, replaceAll).toCompletableFuture())
+            .toList();
+    return CompletableFuture.allOf(refusals.toArray(CompletableFuture<?>[]::new))
+        .thenCompose(_ -> {
+          List<Result> refused = new ArrayList<>();
+          List<Item> asked = new ArrayList<>();
+          for (int i = 0; i < items.size(); i++) {
+            Item item = items.get(i);
+            refusals.get(i).join().ifPresentOrElse(refused::add, () -> asked.add(item));
+          }
+          return submit(context, asked, refused, replaceAll, validateOnly);
+        });
+  }
+
+  /** What this node refuses by itself. Rights come first: no file is read for who has none. */
+  private CompletionStage<Optional<Result>> refusal(
+      RequestContext context, Item item, boolean replaceAll) {
+    ConfigResource.Type type = ConfigResource.Type.forId(item.type());
+    Errors unauthorized =
+        ConfigRights.check(context, AclOperation.ALTER_CONFIGS, type, item.name());
+    if (unauthorized != Errors.NONE) {
+      return CompletableFuture.completedStage(
+          Optional.of(new Result(item.type(), item.name(), unauthorized, unauthorized.message())));
     }
+    String known = item.refusal().isEmpty() ? unsupported(item) : item.refusal();
+    CompletionStage<Optional<String>> reason =
+        known.isEmpty()
+            ? check.refusal(item.toChanges(replaceAll))
+            : CompletableFuture.completedStage(Optional.of(known));
+    return reason
+        .exceptionally(failure -> Optional.of(Stages.reasonOf(failure)))
+        .thenApply(found ->
+            found.map(why -> new Result(item.type(), item.name(), Errors.INVALID_REQUEST, why)));
+  }
+
+  private CompletionStage<List<Result>> submit(
+      RequestContext context,
+      List<Item> asked,
+      List<Result> refused,
+      boolean replaceAll,
+      boolean validateOnly) {
     if (asked.isEmpty()) {
       return CompletableFuture.completedStage(refused);
     }
+    List<ConfigChanges> resources = asked.stream().map(item -> item.toChanges(replaceAll)).toList();
     return metadata
         .submit(new MetadataCommand.AlterConfigs(resources, validateOnly))
         .handle((reply, failure) -> {

@@ -22,8 +22,8 @@ public final class IncrementalAlterConfigsHandler implements ApiHandler {
 
   private final ConfigAlteration alteration;
 
-  public IncrementalAlterConfigsHandler(MetadataService metadata) {
-    this.alteration = new ConfigAlteration(metadata);
+  public IncrementalAlterConfigsHandler(MetadataService metadata, ConfigCheck check) {
+    this.alteration = new ConfigAlteration(metadata, check);
   }
 
   @Override

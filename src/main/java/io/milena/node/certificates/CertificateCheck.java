@@ -1,0 +1,71 @@
+package io.milena.node.certificates;
+
+import io.milena.metadata.command.MetadataCommand.ConfigChange;
+import io.milena.metadata.command.MetadataCommand.ConfigChanges;
+import io.milena.metadata.command.MetadataService;
+import io.milena.metadata.config.EffectiveConfigs;
+import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.MetadataRecord;
+import io.milena.metadata.image.MetadataReplay;
+import io.milena.node.settings.NodeSecurity;
+import io.milena.wire.handler.configs.ConfigCheck;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import org.apache.kafka.common.config.ConfigResource;
+
+/**
+ * Refuses changes of this node's settings after which a listener could not use its certificates
+ * (KIP-226). Clients send the changes of a node to that very node, which alone has the files.
+ *
+ * @param staticConfig of this node, under Kafka's names; with {@code node.id}
+ * @param io reads the files
+ */
+public record CertificateCheck(
+    NodeSecurity security, MetadataService metadata, Map<String, String> staticConfig, Executor io)
+    implements ConfigCheck {
+
+  @Override
+  public CompletionStage<Optional<String>> refusal(ConfigChanges changes) {
+    ConfigResource resource = changes.resource();
+    if (resource.type() != ConfigResource.Type.BROKER
+        || !resource.name().equals(staticConfig.get("node.id"))) {
+      return NONE.refusal(changes);
+    }
+    MetadataImage image = metadata.image();
+    Map<String, Optional<String>> difference = differenceOfTls(image, changes);
+    if (difference.isEmpty()) {
+      return NONE.refusal(changes);
+    }
+    MetadataImage after =
+        MetadataReplay.replay(image, new MetadataRecord.ConfigsChanged(resource, difference));
+    return CompletableFuture.supplyAsync(
+        () -> security.refusal(EffectiveConfigs.setOfNode(after, staticConfig)), io);
+  }
+
+  /** The new value of each setting of TLS that is changed; empty where it is removed. */
+  private static Map<String, Optional<String>> differenceOfTls(
+      MetadataImage image, ConfigChanges changes) {
+    Map<String, Optional<String>> difference = new HashMap<>();
+    if (changes.replaceAll()) {
+      image
+          .overrides(changes.resource())
+          .keySet()
+          .forEach(name -> difference.put(name, Optional.empty()));
+    }
+    for (ConfigChange change : changes.changes()) {
+      switch (change.operation()) {
+        case SET -> difference.put(change.name(), change.value());
+        case DELETE -> difference.put(change.name(), Optional.empty());
+        case APPEND, SUBTRACT -> {
+          // No list names a certificate.
+        }
+      }
+    }
+    difference.keySet().removeIf(name -> !name.contains("ssl."));
+    return difference;
+  }
+}
