@@ -709,7 +709,7 @@
       </build>
     </profile>
     <profile>
-      <!-- mvn verify -Pfaults: all faults, and nothing else. -->
+      <!-- mvn verify -Pfaults: all faults, and nothing else; with -Dmilena.faults.secure=true in secured clusters. -->
       <id>faults</id>
       <properties>
         <skipUnitTests>true</skipUnitTests>

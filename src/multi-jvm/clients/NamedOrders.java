@@ -1,5 +1,7 @@
+import java.io.IOException;
 import java.util.Properties;
 import org.apache.kafka.common.serialization.Serdes;
+import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.streams.KafkaStreams;
 import org.apache.kafka.streams.StreamsBuilder;
 import org.apache.kafka.streams.StreamsConfig;
@@ -9,15 +11,14 @@ import org.apache.kafka.streams.kstream.KStream;
 /**
  * A Kafka Streams application with at-least-once processing: orders joined with a GlobalKTable of
  * names, and counted in a KTable (a RocksDB store with a repartition and a changelog topic).
- * Arguments: bootstrap servers, state directory. Not part of the build's class path: StreamsIT runs
- * it with the class path of a released Kafka Streams.
+ * Arguments: file of a client's settings, state directory. Not part of the build's class path:
+ * StreamsIT runs it with the class path of a released Kafka Streams.
  */
 public final class NamedOrders {
 
-  public static void main(String[] arguments) {
-    Properties properties = new Properties();
+  public static void main(String[] arguments) throws IOException {
+    Properties properties = Utils.loadProps(arguments[0]);
     properties.put(StreamsConfig.APPLICATION_ID_CONFIG, "named-orders");
-    properties.put(StreamsConfig.BOOTSTRAP_SERVERS_CONFIG, arguments[0]);
     properties.put(StreamsConfig.STATE_DIR_CONFIG, arguments[1]);
     properties.put(StreamsConfig.NUM_STREAM_THREADS_CONFIG, 2);
     properties.put(StreamsConfig.COMMIT_INTERVAL_MS_CONFIG, 200);

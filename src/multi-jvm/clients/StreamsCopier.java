@@ -1,7 +1,9 @@
+import java.io.IOException;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.Set;
 import org.apache.kafka.common.serialization.Serdes;
+import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.streams.KafkaStreams;
 import org.apache.kafka.streams.StreamsBuilder;
 import org.apache.kafka.streams.errors.StreamsUncaughtExceptionHandler.StreamThreadExceptionResponse;
@@ -12,11 +14,11 @@ import org.apache.kafka.streams.processor.api.Record;
 
 /**
  * Copies a topic to another one, partition by partition, with Kafka Streams and exactly_once_v2.
- * Arguments: bootstrap servers, topic to read, topic to write, name of this copier.
+ * Arguments: file of a client's settings, topic to read, topic to write, name of this copier.
  */
 public class StreamsCopier {
 
-  public static void main(String[] arguments) {
+  public static void main(String[] arguments) throws IOException {
     String input = arguments[1];
     StreamsBuilder builder = new StreamsBuilder();
     builder.stream(input, Consumed.with(Serdes.ByteArray(), Serdes.String()))
@@ -26,12 +28,11 @@ public class StreamsCopier {
             Produced.with(Serdes.Integer(), Serdes.String())
                 .withStreamPartitioner(
                     (topic, partition, value, count) -> Optional.of(Set.of(partition))));
-    Properties settings = new Properties();
+    Properties settings = Utils.loadProps(arguments[0]);
     settings.put("application.id", "streams-of-" + input);
     settings.put("client.id", arguments[3]);
     settings.put(
         "state.dir", System.getProperty("java.io.tmpdir") + "/" + input + "-" + arguments[3]);
-    settings.put("bootstrap.servers", arguments[0]);
     settings.put("processing.guarantee", "exactly_once_v2");
     settings.put("commit.interval.ms", "100");
     settings.put("consumer.session.timeout.ms", "6000");

@@ -1,10 +1,25 @@
-"""Copies a topic to another one exactly once, with librdkafka: copier.py BOOTSTRAP INPUT OUTPUT NAME. Never ends by itself."""
+"""Copies a topic to another one exactly once, with librdkafka: copier.py PROPERTIES INPUT OUTPUT NAME. Never ends by itself."""
 
+import re
 import sys
 
 from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
 
-BOOTSTRAP, INPUT, OUTPUT, NAME = sys.argv[1:]
+PROPERTIES, INPUT, OUTPUT, NAME = sys.argv[1:]
+
+
+def access():
+    """How to get in, from the properties of a Java client. By PLAIN, as Debian's librdkafka is too old for SCRAM."""
+    with open(PROPERTIES) as file:
+        java = dict(line.strip().replace("\\", "").split("=", 1) for line in file if not line.startswith("#"))
+    settings = {"bootstrap.servers": java["bootstrap.servers"]}
+    if "sasl.jaas.config" in java:
+        login = dict(re.findall(r'(\w+)="(.*?)"', java["sasl.jaas.config"]))
+        settings.update({
+            "security.protocol": "SASL_SSL", "ssl.ca.location": java["ssl.truststore.location"],
+            "sasl.mechanisms": "PLAIN", "sasl.username": login["username"], "sasl.password": login["password"],
+        })
+    return settings
 
 
 def go_back(reader):
@@ -47,7 +62,7 @@ def commit(producer):
 
 while True:
     reader = Consumer({
-        "bootstrap.servers": BOOTSTRAP,
+        **access(),
         "group.id": "copiers-of-" + INPUT,
         "group.instance.id": NAME,  # one that is started again goes on at once
         "session.timeout.ms": 6000,
@@ -59,7 +74,7 @@ while True:
     try:
         reader.subscribe([INPUT])
         writer = Producer({
-            "bootstrap.servers": BOOTSTRAP,
+            **access(),
             "transactional.id": NAME + "-of-" + INPUT,
             "transaction.timeout.ms": 10000,
             "linger.ms": 0,

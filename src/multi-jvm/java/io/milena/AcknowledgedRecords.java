@@ -42,6 +42,7 @@ public final class AcknowledgedRecords implements AutoCloseable {
 
   private static final Duration PATIENCE = Duration.ofSeconds(240);
 
+  private final ClientAccess access;
   private final String topic;
   private final int partitions;
   private final Pace pace;
@@ -94,12 +95,13 @@ public final class AcknowledgedRecords implements AutoCloseable {
   }
 
   public AcknowledgedRecords(
-      String bootstrap, String topic, int partitions, Map<String, String> settings) {
-    this(bootstrap, topic, partitions, FAST, settings);
+      ClientAccess access, String topic, int partitions, Map<String, String> settings) {
+    this(access, topic, partitions, FAST, settings);
   }
 
   public AcknowledgedRecords(
-      String bootstrap, String topic, int partitions, Pace pace, Map<String, String> settings) {
+      ClientAccess access, String topic, int partitions, Pace pace, Map<String, String> settings) {
+    this.access = access;
     this.topic = topic;
     this.partitions = partitions;
     this.pace = pace;
@@ -108,7 +110,7 @@ public final class AcknowledgedRecords implements AutoCloseable {
       acknowledged.add(new Acknowledged());
     }
     Properties properties = new Properties();
-    properties.put("bootstrap.servers", bootstrap);
+    properties.putAll(access.settings());
     properties.put("acks", "all");
     properties.put("delivery.timeout.ms", "240000");
     properties.put("request.timeout.ms", "5000");
@@ -263,8 +265,8 @@ public final class AcknowledgedRecords implements AutoCloseable {
   /**
    * Reads everything and compares: nothing acknowledged is missing, moved, doubled or out of order.
    */
-  public void verify(String bootstrap) {
-    BrokenPromise.assertNone(topic, violations(bootstrap, List.of()));
+  public void verify() {
+    BrokenPromise.assertNone(topic, violations(List.of()));
   }
 
   /**
@@ -274,13 +276,13 @@ public final class AcknowledgedRecords implements AutoCloseable {
    * @param earlier what another reader has seen, by partition; or none
    * @return what is wrong, in words
    */
-  public List<String> violations(String bootstrap, List<SeenRecords> earlier) {
+  public List<String> violations(List<SeenRecords> earlier) {
     List<String> violations = new ArrayList<>();
     synchronized (failures) {
       failures.stream().limit(5).forEach(failure -> violations.add("send failed: " + failure));
     }
     for (int partition = 0; partition < partitions; partition++) {
-      SeenRecords seen = readAll(bootstrap, partition);
+      SeenRecords seen = readAll(partition);
       violations.addAll(violationsIn(partition, seen));
       if (!earlier.isEmpty()) {
         SeenRecords before = earlier.get(partition);
@@ -292,8 +294,8 @@ public final class AcknowledgedRecords implements AutoCloseable {
   }
 
   /** What is wrong with one partition: reads it and compares with what was acknowledged. */
-  public List<String> violationsIn(int partition, String bootstrap) {
-    return violationsIn(partition, readAll(bootstrap, partition));
+  public List<String> violationsIn(int partition) {
+    return violationsIn(partition, readAll(partition));
   }
 
   private List<String> violationsIn(int partition, SeenRecords seen) {
@@ -311,14 +313,12 @@ public final class AcknowledgedRecords implements AutoCloseable {
     }
   }
 
-  private SeenRecords readAll(String bootstrap, int number) {
+  private SeenRecords readAll(int number) {
     TopicPartition partition = new TopicPartition(topic, number);
     SeenRecords records = new SeenRecords("final reader of " + partition);
     try (KafkaConsumer<String, String> consumer =
         new KafkaConsumer<>(
-            Map.<String, Object>of("bootstrap.servers", bootstrap),
-            new StringDeserializer(),
-            new StringDeserializer())) {
+            access.with(Map.of()), new StringDeserializer(), new StringDeserializer())) {
       consumer.assign(List.of(partition));
       consumer.seekToBeginning(List.of(partition));
       long end = consumer.endOffsets(List.of(partition)).get(partition);

@@ -93,7 +93,10 @@ class KillUnderLoadIT {
       }
       try (AcknowledgedRecords load =
           new AcknowledgedRecords(
-              node.bootstrap(), "t", 3, Map.of("compression.type", compression))) {
+              ClientAccess.open(node.bootstrap()),
+              "t",
+              3,
+              Map.of("compression.type", compression))) {
         for (int i = 0; i < KILLS; i++) {
           load.awaitAnother(2_000);
           node.kill();
@@ -101,7 +104,7 @@ class KillUnderLoadIT {
         }
         load.awaitAnother(2_000);
         load.close();
-        load.verify(node.bootstrap());
+        load.verify();
         assertThat(load.acknowledgedCount()).isGreaterThan(KILLS * 2_000L);
       }
       assertThat(node.terminate()).isIn(0, 143);

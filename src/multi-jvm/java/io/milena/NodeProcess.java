@@ -48,7 +48,7 @@ public final class NodeProcess implements AutoCloseable {
     this.data = data;
     this.place = place;
     this.output = output;
-    this.settings = List.copyOf(settings);
+    this.settings = new ArrayList<>(settings);
     // A test run that is interrupted must not leave nodes behind.
     Runtime.getRuntime()
         .addShutdownHook(
@@ -68,6 +68,11 @@ public final class NodeProcess implements AutoCloseable {
         new NodeProcess(data, Place.onLoopback(), data.resolve("output.txt"), List.of(settings));
     node.start();
     return node;
+  }
+
+  /** Adds KEY=VALUE to its settings, from its next start on. */
+  public void setting(String setting) {
+    settings.add(setting);
   }
 
   /** Starts the process (again) and waits until it serves. */

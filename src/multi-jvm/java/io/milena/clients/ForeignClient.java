@@ -16,6 +16,11 @@ final class ForeignClient {
   /** Where the scripts of the clients lie; tests run in the project's directory. */
   static final Path SCRIPTS = Path.of("src/multi-jvm/clients").toAbsolutePath();
 
+  /** Where {@code mvn verify -Pclients} installs. */
+  static final Path INSTALLED = Path.of("target/clients").toAbsolutePath();
+
+  static final String JAVA = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+
   private static final long TIMEOUT_S = 120;
 
   private ForeignClient() {}
@@ -29,6 +34,12 @@ final class ForeignClient {
       installed = false;
     }
     assumeTrue(installed, "not installed, so not tried: " + whatToInstall);
+  }
+
+  /** What {@code clients/install} has put under a name; skips the test where it has not. */
+  static Path installed(String name) {
+    assumeTrue(Files.exists(INSTALLED.resolve(name)), "mvn verify -Pclients installs " + name);
+    return INSTALLED.resolve(name);
   }
 
   /** Runs the command to its end, which must be status 0, and returns what it printed. */

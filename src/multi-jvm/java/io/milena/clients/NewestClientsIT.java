@@ -1,5 +1,7 @@
 package io.milena.clients;
 
+import static io.milena.clients.ForeignClient.INSTALLED;
+import static io.milena.clients.ForeignClient.JAVA;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -27,10 +29,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Timeout(240)
 class NewestClientsIT {
 
-  private static final Path INSTALLED = Path.of("target/clients").toAbsolutePath();
   private static final Path STEPS = ForeignClient.SCRIPTS.resolve("first_steps");
-  private static final String JAVA =
-      Path.of(System.getProperty("java.home"), "bin", "java").toString();
 
   @TempDir static Path data;
   private static NodeProcess node;

@@ -1,38 +1,75 @@
 package io.milena.clients;
 
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.milena.ClientAccess;
 import io.milena.node.TestNode;
+import io.milena.security.TokenProvider;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.FieldSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Clients in other languages log in with a user's password, and are refused without it. */
+/**
+ * Clients in Python, JavaScript, C and Go log in to a secured node by each mechanism; {@code
+ * SaslTest} has the Java client.
+ *
+ * <p>The programs in {@code clients/logins} take BOOTSTRAP TRUSTED MECHANISM USER RIGHT WRONG, of
+ * which the last two are passwords or tokens. Their status is 0 when they could produce with the
+ * right one, and could not with the wrong one.
+ */
 @Timeout(240)
 class SaslClientsIT {
 
+  private static final List<String> MECHANISMS =
+      List.of("PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER");
+  private static final Path LOGINS = ForeignClient.SCRIPTS.resolve("logins");
   private static final String PYTHON = "/usr/bin/python3";
   private static final String USER = "ana";
   private static final String PASSWORD = "ana's secret";
-  @TempDir static Path data;
+  private static final String AUDIENCE = "milena";
+
+  @TempDir static Path directory;
   private static TestNode node;
+  private static ClientAccess administrator;
+  private static List<String> tokens;
 
   @BeforeAll
   static void start() throws Exception {
+    TokenProvider provider = new TokenProvider();
+    tokens = List.of(provider.token(AUDIENCE, 60), new TokenProvider().token(AUDIENCE, 60));
+    Path data = directory.resolve("node");
     node =
         TestNode.start(
             data,
             Map.of(
-                "listeners",
-                "SASL_PLAINTEXT://127.0.0.1:0",
-                "security.inter.broker.protocol",
-                "SASL_PLAINTEXT",
+                "milena.secure",
+                "true",
+                "super.users",
+                "User:admin;User:" + USER,
                 "sasl.enabled.mechanisms",
-                "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512"));
+                String.join(",", MECHANISMS),
+                "sasl.oauthbearer.jwks.endpoint.url",
+                provider.publish(directory),
+                "sasl.oauthbearer.expected.audience",
+                AUDIENCE,
+                "sasl.oauthbearer.expected.issuer",
+                TokenProvider.ISSUER));
     node.setPassword(USER, PASSWORD);
+    administrator = ClientAccess.administrator(node.bootstrap(), data);
+    try (Admin admin = administrator.admin()) {
+      admin.createTopics(List.of(new NewTopic("sasl", 1, (short) 1))).all().get();
+    }
   }
 
   @AfterAll
@@ -41,45 +78,67 @@ class SaslClientsIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"})
-  void confluentKafka(String mechanism) throws Exception {
-    // Before 2.6.1 its nonce is wrong, which Kafka refuses, too (CVE-2024-56128).
-    String oldest = mechanism.equals("PLAIN") ? "0" : "0x020601ff";
-    ForeignClient.assumeInstalled(
-        "confluent-kafka, with librdkafka 2.6.1 for SCRAM",
-        PYTHON,
-        "-c",
-        "import confluent_kafka; assert confluent_kafka.libversion()[1] >= " + oldest);
-    run(Map.of(), PYTHON, "sasl_confluent.py", mechanism);
-  }
-
-  @ParameterizedTest
-  @ValueSource(strings = {"PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"})
+  @FieldSource("MECHANISMS")
   void kafkaPython(String mechanism) throws Exception {
     ForeignClient.assumeInstalled("package python3-kafka", PYTHON, "-c", "import kafka");
-    run(Map.of(), PYTHON, "sasl_kafka_python.py", mechanism);
+    logIn(mechanism, Map.of(), PYTHON, LOGINS.resolve("kafka_python.py").toString());
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"})
+  @FieldSource("MECHANISMS")
   void kafkaJs(String mechanism) throws Exception {
     Path modules = ForeignClientsIT.KAFKAJS;
-    ForeignClient.assumeInstalled(
-        "KafkaJS, see ForeignClientsIT", "test", "-d", modules.resolve("kafkajs").toString());
-    run(Map.of("NODE_PATH", modules.toString()), "node", "sasl_kafkajs.js", mechanism);
+    assumeTrue(Files.isDirectory(modules.resolve("kafkajs")), "no KafkaJS, see ForeignClientsIT");
+    logIn(
+        mechanism,
+        Map.of("NODE_PATH", modules.toString()),
+        "node",
+        LOGINS.resolve("kafkajs.js").toString());
   }
 
-  private static void run(
-      Map<String, String> environment, String interpreter, String script, String mechanism)
-      throws Exception {
+  /** Not SCRAM: before 2.6.1 its nonce is wrong, which Kafka refuses, too (CVE-2024-56128). */
+  @ParameterizedTest
+  @ValueSource(strings = {"PLAIN", "OAUTHBEARER"})
+  void librdkafkaOfTheSystem(String mechanism) throws Exception {
+    logIn(mechanism, Map.of(), compiledWith(Path.of("/usr")));
+  }
+
+  @ParameterizedTest
+  @FieldSource("MECHANISMS")
+  void newestLibrdkafka(String mechanism) throws Exception {
+    logIn(mechanism, Map.of(), compiledWith(ForeignClient.installed("librdkafka")));
+  }
+
+  /** The program in C, with the librdkafka that is installed under a prefix. */
+  private static String compiledWith(Path prefix) throws Exception {
+    assumeTrue(
+        Files.isDirectory(prefix.resolve("include/librdkafka")), "no package librdkafka-dev");
+    ForeignClient.assumeInstalled("package gcc", "gcc", "--version");
+    String program = directory.resolve("librdkafka").toString();
+    Path libraries = prefix.resolve("lib");
     ForeignClient.run(
-        environment,
-        "",
-        interpreter,
-        ForeignClient.SCRIPTS.resolve(script).toString(),
-        node.bootstrap(),
-        mechanism,
-        USER,
-        PASSWORD);
+        "gcc",
+        "-o",
+        program,
+        LOGINS.resolve("librdkafka.c").toString(),
+        "-I" + prefix.resolve("include"),
+        "-L" + libraries,
+        "-Wl,-rpath," + libraries,
+        "-lrdkafka");
+    return program;
+  }
+
+  @ParameterizedTest
+  @FieldSource("MECHANISMS")
+  void sarama(String mechanism) throws Exception {
+    logIn(mechanism, Map.of(), ForeignClient.installed("sarama").toString());
+  }
+
+  private static void logIn(String mechanism, Map<String, String> environment, String... program)
+      throws Exception {
+    List<String> command = new ArrayList<>(List.of(program));
+    command.addAll(List.of(node.bootstrap(), administrator.trusted().toString(), mechanism, USER));
+    command.addAll(mechanism.equals("OAUTHBEARER") ? tokens : List.of(PASSWORD, "a guess"));
+    ForeignClient.run(environment, "", command.toArray(String[]::new));
   }
 }

@@ -1,8 +1,17 @@
 package io.milena.clients;
 
+import static org.apache.kafka.common.acl.AclOperation.CREATE;
+import static org.apache.kafka.common.acl.AclOperation.DELETE;
+import static org.apache.kafka.common.acl.AclOperation.READ;
+import static org.apache.kafka.common.acl.AclOperation.WRITE;
+import static org.apache.kafka.common.resource.PatternType.LITERAL;
+import static org.apache.kafka.common.resource.PatternType.PREFIXED;
+import static org.apache.kafka.common.resource.ResourceType.GROUP;
+import static org.apache.kafka.common.resource.ResourceType.TOPIC;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.milena.ClientAccess;
 import io.milena.NodeProcess;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -17,11 +26,21 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.ScramCredentialInfo;
+import org.apache.kafka.clients.admin.ScramMechanism;
+import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.acl.AccessControlEntry;
+import org.apache.kafka.common.acl.AclBinding;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.resource.PatternType;
+import org.apache.kafka.common.resource.ResourcePattern;
+import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Test;
@@ -41,8 +60,17 @@ class StreamsIT {
   private static final int LINES = 2_000;
   private static final int OUTPUT_TAIL_CHARS = 5_000;
 
+  /** The id of NamedOrders, and its user. */
+  private static final String APPLICATION = "named-orders";
+
+  private static final String PASSWORD = "secret";
+
   @TempDir Path directory;
 
+  /** Of the test itself. */
+  private ClientAccess access;
+
+  /** In a secured cluster, with no more rights than docs/security.md says that it needs. */
   @Test
   void countsAndJoinsGoOnAfterARestartOfApplicationAndNode() throws Exception {
     assumeTrue(Files.isDirectory(LIBRARIES), "mvn verify copies Kafka Streams to " + LIBRARIES);
@@ -50,29 +78,32 @@ class StreamsIT {
         NodeProcess.start(
             directory.resolve("node"),
             "group.initial.rebalance.delay.ms=0",
-            "offsets.topic.num.partitions=4")) {
-      createTopics(node.bootstrap(), "orders", "names", "counts", "joined");
-      produce(node.bootstrap(), "names", Map.of("a", "Ada"));
-      produce(node.bootstrap(), "orders", Map.of("a", "tea"));
-      Process application = startNamedOrders(node.bootstrap());
+            "offsets.topic.num.partitions=4",
+            "milena.secure=true")) {
+      access = ClientAccess.administrator(node.bootstrap(), node.data());
+      admitNamedOrders();
+      createTopics("orders", "names", "counts", "joined");
+      produce("names", Map.of("a", "Ada"));
+      produce("orders", Map.of("a", "tea"));
+      Process application = startNamedOrders();
       try {
-        awaitLatest(node, "joined", Map.of("a", "Ada ordered tea"));
-        awaitLatest(node, "counts", Map.of("Ada ordered tea", "1"));
+        awaitLatest("joined", Map.of("a", "Ada ordered tea"));
+        awaitLatest("counts", Map.of("Ada ordered tea", "1"));
 
         stop(application);
         node.kill();
         node.start();
-        application = startNamedOrders(node.bootstrap());
+        application = startNamedOrders();
 
-        produce(node.bootstrap(), "orders", Map.of("a", "tea"));
-        awaitLatest(node, "counts", Map.of("Ada ordered tea", "2"));
+        produce("orders", Map.of("a", "tea"));
+        awaitLatest("counts", Map.of("Ada ordered tea", "2"));
 
         // The node alone restarts: the application finds its topics and its group again.
         node.kill();
         node.start();
-        produce(node.bootstrap(), "orders", Map.of("a", "cake"));
-        awaitLatest(node, "joined", Map.of("a", "Ada ordered cake"));
-        awaitLatest(node, "counts", Map.of("Ada ordered tea", "2", "Ada ordered cake", "1"));
+        produce("orders", Map.of("a", "cake"));
+        awaitLatest("joined", Map.of("a", "Ada ordered cake"));
+        awaitLatest("counts", Map.of("Ada ordered tea", "2", "Ada ordered cake", "1"));
       } catch (AssertionError failure) {
         throw new AssertionError(failure.getMessage() + "\napplication:\n" + output(), failure);
       } finally {
@@ -91,19 +122,20 @@ class StreamsIT {
             "group.initial.rebalance.delay.ms=0",
             "offsets.topic.num.partitions=4",
             "transaction.state.log.num.partitions=4")) {
-      createTopics(node.bootstrap(), "lines-test", "counts-test");
-      Process application = startWordCount(node.bootstrap());
+      access = ClientAccess.open(node.bootstrap());
+      createTopics("lines-test", "counts-test");
+      Process application = startWordCount();
       try {
-        produceLines(node.bootstrap());
-        awaitCounted(node, LINES);
-        produceLines(node.bootstrap());
+        produceLines();
+        awaitCounted(LINES);
+        produceLines();
         application.destroyForcibly().waitFor();
-        application = startWordCount(node.bootstrap());
-        awaitCounted(node, 2 * LINES);
-        produceLines(node.bootstrap());
+        application = startWordCount();
+        awaitCounted(2 * LINES);
+        produceLines();
         node.kill();
         node.start();
-        awaitCounted(node, 3 * LINES);
+        awaitCounted(3 * LINES);
       } catch (AssertionError failure) {
         throw new AssertionError(failure.getMessage() + "\napplication:\n" + output(), failure);
       } finally {
@@ -112,28 +144,26 @@ class StreamsIT {
     }
   }
 
-  private static void awaitCounted(NodeProcess node, int lines) {
+  private void awaitCounted(int lines) {
     String count = Integer.toString(lines);
-    awaitLatest(node, "counts-test", Map.of("all", count, "words", count, "count", count));
+    awaitLatest("counts-test", Map.of("all", count, "words", count, "count", count));
   }
 
-  private static void produceLines(String bootstrap) {
-    try (KafkaProducer<String, String> producer = producer(bootstrap)) {
+  private void produceLines() {
+    try (KafkaProducer<String, String> producer = producer()) {
       for (int i = 0; i < LINES; i++) {
         producer.send(new ProducerRecord<>("lines-test", Integer.toString(i), "all words count"));
       }
     }
   }
 
-  private static KafkaProducer<String, String> producer(String bootstrap) {
+  private KafkaProducer<String, String> producer() {
     return new KafkaProducer<>(
-        Map.<String, Object>of("bootstrap.servers", bootstrap),
-        new StringSerializer(),
-        new StringSerializer());
+        access.with(Map.of()), new StringSerializer(), new StringSerializer());
   }
 
-  private static void createTopics(String bootstrap, String... names) throws Exception {
-    try (Admin admin = Admin.create(Map.<String, Object>of("bootstrap.servers", bootstrap))) {
+  private void createTopics(String... names) throws Exception {
+    try (Admin admin = access.admin()) {
       admin
           .createTopics(Stream.of(names).map(name -> new NewTopic(name, 2, (short) 1)).toList())
           .all()
@@ -141,20 +171,48 @@ class StreamsIT {
     }
   }
 
-  private Process startNamedOrders(String bootstrap) throws IOException {
+  private void admitNamedOrders() throws Exception {
+    List<AclBinding> rules = new ArrayList<>();
+    for (AclOperation operation : List.of(CREATE, READ, WRITE, DELETE)) {
+      rules.add(allow(operation, TOPIC, APPLICATION + "-", PREFIXED));
+    }
+    Stream.of("orders", "names").forEach(input -> rules.add(allow(READ, TOPIC, input, LITERAL)));
+    Stream.of("joined", "counts")
+        .forEach(output -> rules.add(allow(WRITE, TOPIC, output, LITERAL)));
+    rules.add(allow(READ, GROUP, APPLICATION, LITERAL));
+    ScramCredentialInfo scram = new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_512, 4096);
+    try (Admin admin = access.admin()) {
+      admin
+          .alterUserScramCredentials(
+              List.of(new UserScramCredentialUpsertion(APPLICATION, scram, PASSWORD)))
+          .all()
+          .get();
+      admin.createAcls(rules).all().get();
+    }
+  }
+
+  private static AclBinding allow(
+      AclOperation operation, ResourceType type, String name, PatternType pattern) {
+    return new AclBinding(
+        new ResourcePattern(type, name, pattern),
+        new AccessControlEntry("User:" + APPLICATION, "*", operation, AclPermissionType.ALLOW));
+  }
+
+  private Process startNamedOrders() throws IOException {
     Path source = ForeignClient.SCRIPTS.resolve("NamedOrders.java");
-    return start(bootstrap, source, bootstrap, directory.resolve("state").toString());
+    Path settings = access.as(APPLICATION, PASSWORD).write(directory.resolve("client.properties"));
+    return start(source, settings.toString(), directory.resolve("state").toString());
   }
 
-  private Process startWordCount(String bootstrap) throws IOException {
-    return start(bootstrap, Path.of("examples/word-count/WordCount.java"), "test");
+  private Process startWordCount() throws IOException {
+    return start(Path.of("examples/word-count/WordCount.java"), "test");
   }
 
-  private Process start(String bootstrap, Path source, String... arguments) throws IOException {
+  private Process start(Path source, String... arguments) throws IOException {
     List<String> command =
         new ArrayList<>(
             List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                ForeignClient.JAVA,
                 "-Xmx256m",
                 "-XX:+UseSerialGC",
                 "-XX:TieredStopAtLevel=1",
@@ -165,7 +223,7 @@ class StreamsIT {
                 source.toString()));
     command.addAll(List.of(arguments));
     ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
-    builder.environment().put("MILENA_BOOTSTRAP", bootstrap);
+    builder.environment().put("MILENA_BOOTSTRAP", access.settings().get("bootstrap.servers"));
     return builder
         .redirectOutput(ProcessBuilder.Redirect.appendTo(directory.resolve("out.txt").toFile()))
         .start();
@@ -181,9 +239,8 @@ class StreamsIT {
     return output.substring(Math.max(0, output.length() - OUTPUT_TAIL_CHARS));
   }
 
-  private static void produce(String bootstrap, String topic, Map<String, String> records)
-      throws Exception {
-    try (KafkaProducer<String, String> producer = producer(bootstrap)) {
+  private void produce(String topic, Map<String, String> records) throws Exception {
+    try (KafkaProducer<String, String> producer = producer()) {
       for (Map.Entry<String, String> record : records.entrySet()) {
         producer.send(new ProducerRecord<>(topic, record.getKey(), record.getValue())).get();
       }
@@ -191,9 +248,9 @@ class StreamsIT {
   }
 
   /** Reads a topic from its start until the latest value of each key is as expected. */
-  private static void awaitLatest(NodeProcess node, String topic, Map<String, String> expected) {
+  private void awaitLatest(String topic, Map<String, String> expected) {
     Properties properties = new Properties();
-    properties.put("bootstrap.servers", node.bootstrap());
+    properties.putAll(access.settings());
     properties.put("isolation.level", "read_committed");
     Map<String, String> latest = new HashMap<>();
     try (KafkaConsumer<String, String> consumer =

@@ -1,5 +1,6 @@
 package io.milena.faults;
 
+import io.milena.ClientAccess;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -29,15 +30,15 @@ final class CommittedReader implements AutoCloseable {
   private final Thread thread = new Thread(this::read, "committed reader");
   private volatile boolean stopped;
 
-  CommittedReader(String bootstrap, List<TopicPartition> partitions) {
+  CommittedReader(ClientAccess access, List<TopicPartition> partitions) {
     partitions.forEach(each -> values.put(each, new ArrayList<>()));
     consumer =
         new KafkaConsumer<>(
-            Map.of(
-                "bootstrap.servers", bootstrap,
-                "isolation.level", "read_committed",
-                "auto.offset.reset", "none",
-                "request.timeout.ms", "2000"),
+            access.with(
+                Map.of(
+                    "isolation.level", "read_committed",
+                    "auto.offset.reset", "none",
+                    "request.timeout.ms", "2000")),
             new StringDeserializer(),
             new StringDeserializer());
     consumer.assign(partitions);

@@ -1,6 +1,7 @@
 package io.milena.faults;
 
 import io.milena.AcknowledgedRecords;
+import io.milena.ClientAccess;
 import io.milena.SeenRecords;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -30,14 +31,14 @@ final class ContinuousReader implements AutoCloseable {
   private final Thread thread = new Thread(this::read, "reader");
   private volatile boolean stopped;
 
-  ContinuousReader(String bootstrap, String topic, int partitionCount) {
+  ContinuousReader(ClientAccess access, String topic, int partitionCount) {
     for (int i = 0; i < partitionCount; i++) {
       TopicPartition partition = new TopicPartition(topic, i);
       partitions.add(partition);
       seen.add(new SeenRecords("continuous reader of " + partition));
     }
     Properties properties = new Properties();
-    properties.put("bootstrap.servers", bootstrap);
+    properties.putAll(access.settings());
     properties.put("auto.offset.reset", OffsetResetStrategy.NONE.toString());
     properties.put("request.timeout.ms", "2000");
     properties.put("reconnect.backoff.max.ms", "100");

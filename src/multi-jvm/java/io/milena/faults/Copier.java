@@ -1,5 +1,8 @@
 package io.milena.faults;
 
+import io.milena.ClientAccess;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -27,40 +30,41 @@ final class Copier {
   private final KafkaProducer<String, String> producer;
   private final String output;
 
-  private Copier(String bootstrap, String input, String output, String name) {
+  private Copier(ClientAccess access, String input, String output, String name) {
     this.output = output;
     consumer =
         new KafkaConsumer<>(
-            Map.of(
-                "bootstrap.servers", bootstrap,
-                "group.id", "copiers-of-" + input,
-                "group.instance.id", name, // One that is started again goes on at once.
-                "session.timeout.ms", "6000",
-                "enable.auto.commit", "false",
-                "auto.offset.reset", "earliest",
-                "isolation.level", "read_committed",
-                "request.timeout.ms", "3000",
-                "max.poll.records", "200"),
+            access.with(
+                Map.of(
+                    "group.id", "copiers-of-" + input,
+                    "group.instance.id", name, // One that is started again goes on at once.
+                    "session.timeout.ms", "6000",
+                    "enable.auto.commit", "false",
+                    "auto.offset.reset", "earliest",
+                    "isolation.level", "read_committed",
+                    "request.timeout.ms", "3000",
+                    "max.poll.records", "200")),
             new StringDeserializer(),
             new StringDeserializer());
     producer =
         new KafkaProducer<>(
-            Map.of(
-                "bootstrap.servers", bootstrap,
-                "transactional.id", name + "-of-" + input,
-                "transaction.timeout.ms", "10000",
-                "request.timeout.ms", "2000",
-                "delivery.timeout.ms", "20000",
-                "linger.ms", "0"),
+            access.with(
+                Map.of(
+                    "transactional.id", name + "-of-" + input,
+                    "transaction.timeout.ms", "10000",
+                    "request.timeout.ms", "2000",
+                    "delivery.timeout.ms", "20000",
+                    "linger.ms", "0")),
             new StringSerializer(),
             new StringSerializer());
     consumer.subscribe(List.of(input));
   }
 
-  /** Arguments: bootstrap servers, topic to read, topic to write, name of this copier. */
-  public static void main(String[] arguments) {
+  /** Arguments: file of a client's settings, topic to read, topic to write, name of this copier. */
+  public static void main(String[] arguments) throws IOException {
+    ClientAccess access = ClientAccess.read(Path.of(arguments[0]));
     while (true) {
-      Copier copier = new Copier(arguments[0], arguments[1], arguments[2], arguments[3]);
+      Copier copier = new Copier(access, arguments[1], arguments[2], arguments[3]);
       try {
         copier.producer.initTransactions();
         copier.copy();

@@ -1,5 +1,6 @@
 package io.milena.faults;
 
+import io.milena.ClientAccess;
 import io.milena.NodeProcess;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -69,11 +70,13 @@ final class CopierProcess implements AutoCloseable {
    *
    * @param output the file that gets what it prints
    */
-  CopierProcess(Client client, String bootstrap, String from, String to, String name, Path output)
+  CopierProcess(
+      Client client, ClientAccess access, String from, String to, String name, Path output)
       throws IOException {
     this.output = output;
     command = new ArrayList<>(client.command(output.getParent()));
-    command.addAll(List.of(bootstrap, from, to, name));
+    Path settings = access.write(output.resolveSibling(name + ".properties"));
+    command.addAll(List.of(settings.toString(), from, to, name));
     Files.deleteIfExists(output); // Of an earlier run.
     process = launch();
   }

@@ -41,16 +41,16 @@ final class ExactlyOnceCase implements AutoCloseable {
       copiers.add(
           new CopierProcess(
               clients.get(i - 1),
-              cluster.bootstrap(),
+              cluster.access(),
               input,
               output,
               "copier-" + i,
               FaultReport.DIRECTORY.resolve(input + "-copier-" + i + ".txt")));
     }
-    feed = new TransactionalFeed(cluster.bootstrap(), input, PARTITIONS);
+    feed = new TransactionalFeed(cluster.access(), input, PARTITIONS);
     reader =
         new CommittedReader(
-            cluster.bootstrap(), Stream.concat(partitions(input), partitions(output)).toList());
+            cluster.access(), Stream.concat(partitions(input), partitions(output)).toList());
   }
 
   /**

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(600)
 class ExactlyOnceIT {
 
-  @RegisterExtension static final FaultExtension CLUSTER = new FaultExtension(3, Disks.REAL);
+  @RegisterExtension static final FaultExtension CLUSTER = FaultExtension.secured(3, Disks.REAL);
 
   /** What happens, until all nodes are back. */
   private interface Fault {

@@ -63,8 +63,8 @@ final class FaultCase implements AutoCloseable {
     cluster.createTopic(topic, PARTITIONS, leader, Map.of("segment.bytes", "1048576"));
     Map<String, String> settings = new TreeMap<>(producer);
     settings.putIfAbsent("client.id", topic);
-    load = new AcknowledgedRecords(cluster.bootstrap(), topic, PARTITIONS, pace, settings);
-    reader = new ContinuousReader(cluster.bootstrap(), topic, PARTITIONS);
+    load = new AcknowledgedRecords(cluster.access(), topic, PARTITIONS, pace, settings);
+    reader = new ContinuousReader(cluster.access(), topic, PARTITIONS);
     probe = new HighWatermarkProbe(cluster.admin(), topic, PARTITIONS);
   }
 
@@ -112,7 +112,7 @@ final class FaultCase implements AutoCloseable {
   /** Another consumer reads everything from the beginning. */
   void readAgain() throws Exception {
     long count = load.acknowledgedCount();
-    try (ContinuousReader another = new ContinuousReader(cluster.bootstrap(), topic, PARTITIONS)) {
+    try (ContinuousReader another = new ContinuousReader(cluster.access(), topic, PARTITIONS)) {
       Await.until(
           () -> another.count() >= count || !another.violations().isEmpty(),
           "a reader from the beginning has seen everything");
@@ -143,7 +143,7 @@ final class FaultCase implements AutoCloseable {
         "the reader has seen everything acknowledged");
     reader.close();
     probe.close();
-    List<String> violations = load.violations(cluster.bootstrap(), reader.seen());
+    List<String> violations = load.violations(reader.seen());
     violations.addAll(probe.violations());
     violations.addAll(replicaDifferences());
     BrokenPromise.assertNone(name, violations);

@@ -1,5 +1,6 @@
 package io.milena.faults;
 
+import io.milena.ClientAccess;
 import io.milena.FreePorts;
 import io.milena.NodeProcess;
 import io.milena.SmallDisk;
@@ -60,35 +61,69 @@ final class FaultCluster implements AutoCloseable {
   /** By the time at which they joined: the oldest member of the Akka cluster first. */
   private final List<Integer> oldestFirst = new ArrayList<>();
 
-  private final Admin admin;
+  private final boolean isSecured;
+  private ClientAccess access;
+  private Admin admin;
 
-  private FaultCluster(
-      Path directory, Path outputs, ClusterNetwork network, int size, Disks kind, boolean http)
+  /**
+   * What a cluster is like.
+   *
+   * @param hasHttp whether nodes have an HTTP port
+   * @param isSecured whether it is as {@code bin/milena start --secure} makes it
+   */
+  record Kind(int size, Disks disks, boolean hasHttp, boolean isSecured) {}
+
+  private FaultCluster(Path directory, Path outputs, ClusterNetwork network, Kind kind)
       throws Exception {
     this.network = network;
+    this.isSecured = kind.isSecured();
     Files.createDirectories(outputs);
-    for (int id = 1; id <= size; id++) {
+    for (int id = 1; id <= kind.size(); id++) {
       Path data = directory.resolve("node-" + id);
       Optional<SmallDisk> disk =
-          kind == Disks.SMALL ? SmallDisk.mount(data, DISK_SIZE) : Optional.empty();
+          kind.disks() == Disks.SMALL ? SmallDisk.mount(data, DISK_SIZE) : Optional.empty();
       if (disk.isPresent()) {
         disks.put(id, disk.get());
       }
       NodeProcess.Place place = network.place(id);
-      List<String> settings = settings(id, size);
-      if (http) {
+      List<String> settings = settings(id, kind.size());
+      if (kind.hasHttp()) {
         // One that starts anew is found where it was.
         settings.add("milena.http=" + place.host() + ":" + FreePorts.next());
       }
       nodes.put(id, new NodeProcess(data, place, outputs.resolve("node-" + id + ".txt"), settings));
     }
+  }
+
+  /** The first node founds it, and the others join one after the other. */
+  private void found() throws Exception {
+    start(1);
+    for (int id : others(1)) {
+      if (isSecured) {
+        node(id)
+            .setting(
+                "milena.cluster.token="
+                    + accessAt(node(1).bootstrap()).joinToken(Duration.ofHours(1)));
+      }
+      start(id);
+    }
+    access =
+        accessAt(
+            nodes.values().stream().map(NodeProcess::bootstrap).collect(Collectors.joining(",")));
     admin =
         Admin.create(
-            Map.of(
-                "bootstrap.servers", bootstrap(),
-                "request.timeout.ms", "3000",
-                "default.api.timeout.ms", "10000",
-                "reconnect.backoff.max.ms", "200"));
+            access.with(
+                Map.of(
+                    "request.timeout.ms", "3000",
+                    "default.api.timeout.ms", "10000",
+                    "reconnect.backoff.max.ms", "200")));
+    awaitMembers();
+  }
+
+  private ClientAccess accessAt(String bootstrap) throws IOException {
+    return isSecured
+        ? ClientAccess.administrator(bootstrap, node(1).data())
+        : ClientAccess.open(bootstrap);
   }
 
   private List<String> settings(int id, int size) {
@@ -98,6 +133,10 @@ final class FaultCluster implements AutoCloseable {
     settings.add("min.insync.replicas=" + Math.min(size, 2));
     settings.add("offsets.topic.num.partitions=4");
     settings.add("transaction.state.log.num.partitions=4");
+    if (isSecured) {
+      settings.add("milena.secure=true");
+      settings.add("sasl.enabled.mechanisms=SCRAM-SHA-512,PLAIN"); // The latter for copier.py.
+    }
     if (id > 1) {
       settings.add("milena.cluster.join=" + nodes.get(1).bootstrap());
     }
@@ -109,17 +148,12 @@ final class FaultCluster implements AutoCloseable {
    *
    * @param outputs the directory that gets what the nodes print
    * @param network is closed with the cluster
-   * @param http whether nodes have an HTTP port
    */
-  static FaultCluster start(
-      Path directory, Path outputs, ClusterNetwork network, int size, Disks disks, boolean http)
+  static FaultCluster start(Path directory, Path outputs, ClusterNetwork network, Kind kind)
       throws Exception {
-    FaultCluster cluster = new FaultCluster(directory, outputs, network, size, disks, http);
+    FaultCluster cluster = new FaultCluster(directory, outputs, network, kind);
     try {
-      for (int id = 1; id <= size; id++) {
-        cluster.start(id);
-      }
-      cluster.awaitMembers();
+      cluster.found();
     } catch (Exception | AssertionError failure) {
       cluster.close();
       throw failure;
@@ -127,8 +161,8 @@ final class FaultCluster implements AutoCloseable {
     return cluster;
   }
 
-  String bootstrap() {
-    return nodes.values().stream().map(NodeProcess::bootstrap).collect(Collectors.joining(","));
+  ClientAccess access() {
+    return access;
   }
 
   Admin admin() {
@@ -451,7 +485,9 @@ final class FaultCluster implements AutoCloseable {
   @Override
   public void close() throws IOException {
     try {
-      admin.close(Duration.ZERO);
+      if (admin != null) {
+        admin.close(Duration.ZERO);
+      }
       for (NodeProcess node : nodes.values()) {
         node.close();
       }

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.milena.SmallDisk;
 import io.milena.faults.FaultCluster.Disks;
+import io.milena.faults.FaultCluster.Kind;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,9 +25,10 @@ final class FaultExtension implements BeforeEachCallback, AfterEachCallback, Aft
   /** The tag of cases that only {@code mvn verify -Pfaults} runs. */
   static final String WHOLE_LIST = "whole-list";
 
-  private final int size;
-  private final Disks disks;
-  private final boolean http;
+  /** Whether the clusters of all cases are secured, or of none; unset, each class says. */
+  private static final String SECURE = "milena.faults.secure";
+
+  private final Kind kind;
   private Path directory;
   private FaultCluster cluster;
   private int clusters;
@@ -39,9 +41,17 @@ final class FaultExtension implements BeforeEachCallback, AfterEachCallback, Aft
    * @param http whether nodes have an HTTP port
    */
   FaultExtension(int size, Disks disks, boolean http) {
-    this.size = size;
-    this.disks = disks;
-    this.http = http;
+    this(new Kind(size, disks, http, Boolean.getBoolean(SECURE)));
+  }
+
+  private FaultExtension(Kind kind) {
+    this.kind = kind;
+  }
+
+  /** With a secured cluster, unless {@code -Dmilena.faults.secure=false}. */
+  static FaultExtension secured(int size, Disks disks) {
+    return new FaultExtension(
+        new Kind(size, disks, false, Boolean.parseBoolean(System.getProperty(SECURE, "true"))));
   }
 
   FaultCluster cluster() {
@@ -68,14 +78,12 @@ final class FaultExtension implements BeforeEachCallback, AfterEachCallback, Aft
     }
     directory = Files.createTempDirectory("milena-faults");
     String name = context.getRequiredTestClass().getSimpleName() + "-" + ++clusters;
-    cluster =
-        FaultCluster.start(
-            directory, FaultReport.DIRECTORY.resolve(name), network(), size, disks, http);
+    cluster = FaultCluster.start(directory, FaultReport.DIRECTORY.resolve(name), network(), kind);
   }
 
   private ClusterNetwork network() {
     try {
-      return NamespaceNetwork.create(size);
+      return NamespaceNetwork.create(kind.size());
     } catch (IOException failure) {
       return new LoopbackNetwork(
           "skipped, docs/faults.md says what cuts need: no network namespaces here: "

@@ -38,7 +38,7 @@ final class GroupCase {
     try (FaultCase load = FaultCase.begin(name, cluster, leader, PACE, clients)) {
       String group = "group-of-" + load.topic();
       try (GroupReaders readers =
-              new GroupReaders(cluster.bootstrap(), group, load.topic(), PARTITIONS, clients);
+              new GroupReaders(cluster.access(), group, load.topic(), PARTITIONS, clients);
           CommittedOffsetsProbe probe = new CommittedOffsetsProbe(cluster.admin(), group)) {
         int coordinator = cluster.stableGroup(group, MEMBERS).coordinator().id();
         if (coordinator == leader) {

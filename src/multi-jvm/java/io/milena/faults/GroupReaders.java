@@ -1,6 +1,7 @@
 package io.milena.faults;
 
 import io.milena.AcknowledgedRecords;
+import io.milena.ClientAccess;
 import io.milena.node.Await;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -65,7 +66,7 @@ final class GroupReaders implements AutoCloseable {
    * @param settings of the consumers, besides those that every case has
    */
   GroupReaders(
-      String bootstrap,
+      ClientAccess access,
       String group,
       String topic,
       int partitionCount,
@@ -75,7 +76,7 @@ final class GroupReaders implements AutoCloseable {
       processed.add(new Processed());
     }
     Properties properties = new Properties();
-    properties.put("bootstrap.servers", bootstrap);
+    properties.putAll(access.settings());
     properties.put("group.id", group);
     properties.put("auto.offset.reset", "earliest");
     properties.put("enable.auto.commit", "false");

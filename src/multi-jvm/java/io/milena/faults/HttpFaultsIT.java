@@ -10,7 +10,6 @@ import io.milena.node.Await;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -88,7 +87,7 @@ class HttpFaultsIT {
     long end = fill(cluster, partition);
     String path = "/log/downloaded/0/batches?from=0&to=" + end;
     ByteArrayOutputStream got = new ByteArrayOutputStream();
-    try (HttpClient http = HttpClient.newHttpClient()) {
+    try (HttpClient http = cluster.access().httpClient()) {
       try (InputStream body = get(http, cluster, leader, path, 0).body()) {
         // So much that it is under way, so little that most of it is still to come.
         got.write(body.readNBytes(1_000_000));
@@ -129,7 +128,7 @@ class HttpFaultsIT {
       cluster.createTopic(topic, 2, node, Map.of());
       partitions.addAll(List.of(new TopicPartition(topic, 0), new TopicPartition(topic, 1)));
     }
-    try (CommittedReader reader = new CommittedReader(cluster.bootstrap(), partitions)) {
+    try (CommittedReader reader = new CommittedReader(cluster.access(), partitions)) {
       for (int node = 1; node <= cluster.size(); node++) {
         writers.add(new HttpTransactions(cluster, node, partitions));
       }
@@ -192,21 +191,19 @@ class HttpFaultsIT {
     String value = "x".repeat(100_000);
     try (KafkaProducer<String, String> producer =
         new KafkaProducer<>(
-            Map.of("bootstrap.servers", cluster.bootstrap()),
-            new StringSerializer(),
-            new StringSerializer())) {
+            cluster.access().with(Map.of()), new StringSerializer(), new StringSerializer())) {
       for (int i = 0; i < 1_000; i++) {
         producer.send(new ProducerRecord<>(partition.topic(), i + value));
       }
     }
     long end = cluster.highWatermark(partition);
-    try (HttpClient http = HttpClient.newHttpClient()) {
+    try (HttpClient http = cluster.access().httpClient()) {
       for (int node = 1; node <= cluster.size(); node++) {
-        URI list = URI.create("http://" + cluster.node(node).http() + "/log/downloaded/0/segments");
+        HttpRequest.Builder list =
+            cluster.access().request(cluster.node(node).http() + "/log/downloaded/0/segments");
         Await.until(
             () ->
-                http.send(
-                        HttpRequest.newBuilder(list).build(), HttpResponse.BodyHandlers.ofString())
+                http.send(list.build(), HttpResponse.BodyHandlers.ofString())
                     .body()
                     .contains("\"high_watermark\":" + end + ","),
             "every node knows that all is committed");
@@ -218,7 +215,9 @@ class HttpFaultsIT {
   private static HttpResponse<InputStream> get(
       HttpClient http, FaultCluster cluster, int node, String path, int from) throws Exception {
     return http.send(
-        HttpRequest.newBuilder(URI.create("http://" + cluster.node(node).http() + path))
+        cluster
+            .access()
+            .request(cluster.node(node).http() + path)
             .header("Range", "bytes=" + from + "-")
             .build(),
         HttpResponse.BodyHandlers.ofInputStream());

@@ -9,7 +9,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.io.UncheckedIOException;
-import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.WebSocket;
@@ -41,7 +40,7 @@ final class HttpReader implements AutoCloseable {
   private final String path;
   private final String name;
   private final List<SeenRecords> seen = new ArrayList<>();
-  private final HttpClient client = HttpClient.newHttpClient();
+  private final HttpClient client;
   private volatile boolean closed;
 
   /**
@@ -52,6 +51,7 @@ final class HttpReader implements AutoCloseable {
   HttpReader(FaultCase faults, FaultCluster cluster, Transport transport, List<Integer> nodes)
       throws Exception {
     this.cluster = cluster;
+    this.client = cluster.access().httpClient();
     this.nodes = nodes;
     this.name = transport + " reader at " + nodes;
     this.path = "/stream?from=earliest&topics=" + faults.topic();
@@ -88,7 +88,9 @@ final class HttpReader implements AutoCloseable {
       int node = nodes.get(Math.min(turn, nodes.size() - 1));
       try {
         HttpRequest.Builder request =
-            HttpRequest.newBuilder(URI.create("http://" + cluster.node(node).http() + path))
+            cluster
+                .access()
+                .request(cluster.node(node).http() + path)
                 .header("Accept", "text/event-stream");
         if (!lastEventId.isEmpty()) {
           request.header("Last-Event-ID", lastEventId);
@@ -150,8 +152,10 @@ final class HttpReader implements AutoCloseable {
             ended(failure.toString());
           }
         };
-    URI uri = URI.create("ws://" + cluster.node(nodes.getFirst()).http() + path);
-    client.newWebSocketBuilder().buildAsync(uri, listener).get(60, TimeUnit.SECONDS);
+    cluster
+        .access()
+        .webSocket(client, cluster.node(nodes.getFirst()).http() + path, listener)
+        .get(60, TimeUnit.SECONDS);
   }
 
   /** Its node was not touched, so that is a violation. */

@@ -2,7 +2,6 @@ package io.milena.faults;
 
 import io.milena.node.Await;
 import java.io.IOException;
-import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -26,8 +25,8 @@ final class HttpTransactions implements AutoCloseable {
 
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-  private final HttpClient http = HttpClient.newHttpClient();
-  private final URI uri;
+  private final HttpClient http;
+  private final HttpRequest.Builder transactions;
   private final String prefix;
   private final String body;
   private final Set<Integer> committed = new ConcurrentSkipListSet<>();
@@ -39,7 +38,8 @@ final class HttpTransactions implements AutoCloseable {
 
   HttpTransactions(FaultCluster cluster, int node, List<TopicPartition> partitions)
       throws IOException {
-    uri = URI.create("http://" + cluster.node(node).http() + "/transactions");
+    http = cluster.access().httpClient();
+    transactions = cluster.access().request(cluster.node(node).http() + "/transactions");
     prefix = node + ":";
     String records =
         partitions.stream()
@@ -56,7 +56,8 @@ final class HttpTransactions implements AutoCloseable {
   private void write() {
     for (int number = 1; !stopped; number++) {
       HttpRequest request =
-          HttpRequest.newBuilder(uri)
+          transactions
+              .copy()
               .header("Content-Type", "application/json")
               .timeout(Duration.ofSeconds(90))
               .POST(
@@ -87,7 +88,8 @@ final class HttpTransactions implements AutoCloseable {
   void awaitAnother(int count) throws Exception {
     int until = committed.size() + count;
     Await.until(
-        () -> committed.size() >= until, count + " further transactions are committed at " + uri);
+        () -> committed.size() >= until,
+        count + " further transactions are committed at " + transactions.build().uri());
   }
 
   int committedCount() {

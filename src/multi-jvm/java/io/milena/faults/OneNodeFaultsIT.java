@@ -192,7 +192,7 @@ class OneNodeFaultsIT {
       violations.remove(gap);
       BrokenPromise.assertNone(name, violations);
       for (int partition = 1; partition < FaultCase.PARTITIONS; partition++) {
-        BrokenPromise.assertNone(name, load.violationsIn(partition, cluster.bootstrap()));
+        BrokenPromise.assertNone(name, load.violationsIn(partition));
       }
       FaultReport.add(name, load.longestGap(), load);
     }
@@ -206,9 +206,7 @@ class OneNodeFaultsIT {
     boolean[] refused = {false};
     try (KafkaConsumer<String, String> consumer =
         new KafkaConsumer<>(
-            Map.<String, Object>of("bootstrap.servers", cluster.bootstrap()),
-            new StringDeserializer(),
-            new StringDeserializer())) {
+            cluster.access().with(Map.of()), new StringDeserializer(), new StringDeserializer())) {
       consumer.assign(List.of(partition));
       consumer.seekToBeginning(List.of(partition));
       Await.until(

@@ -1,5 +1,6 @@
 package io.milena.faults;
 
+import io.milena.ClientAccess;
 import io.milena.node.Await;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -37,17 +38,17 @@ final class TransactionalFeed implements AutoCloseable {
   private long lastEndNanos = System.nanoTime();
   private volatile int restarts;
 
-  TransactionalFeed(String bootstrap, String topic, int partitions) {
+  TransactionalFeed(ClientAccess access, String topic, int partitions) {
     this.topic = topic;
     this.partitions = partitions;
     settings =
-        Map.of(
-            "bootstrap.servers", bootstrap,
-            "transactional.id", "feed-of-" + topic,
-            "transaction.timeout.ms", "10000",
-            "request.timeout.ms", "2000",
-            "delivery.timeout.ms", "20000",
-            "linger.ms", "0");
+        access.with(
+            Map.of(
+                "transactional.id", "feed-of-" + topic,
+                "transaction.timeout.ms", "10000",
+                "request.timeout.ms", "2000",
+                "delivery.timeout.ms", "20000",
+                "linger.ms", "0"));
     thread.start();
   }
 

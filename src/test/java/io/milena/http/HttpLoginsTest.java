@@ -6,19 +6,13 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.milena.node.TestNode;
+import io.milena.security.TokenProvider;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
-import org.jose4j.jwk.JsonWebKeySet;
-import org.jose4j.jwk.RsaJsonWebKey;
-import org.jose4j.jwk.RsaJwkGenerator;
-import org.jose4j.jws.AlgorithmIdentifiers;
-import org.jose4j.jws.JsonWebSignature;
-import org.jose4j.jwt.JwtClaims;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -36,13 +30,11 @@ class HttpLoginsTest {
   @TempDir static Path directory;
   private static TestNode node;
   private static HttpClients http;
-  private static RsaJsonWebKey key;
+  private static TokenProvider provider;
 
   @BeforeAll
   static void start() throws Exception {
-    key = RsaJwkGenerator.generateJwk(2048);
-    key.setKeyId("first");
-    Path keys = Files.writeString(directory.resolve("keys.json"), new JsonWebKeySet(key).toJson());
+    provider = new TokenProvider();
     node =
         TestNode.start(
             directory.resolve("node"),
@@ -54,11 +46,11 @@ class HttpLoginsTest {
                 "sasl.enabled.mechanisms",
                 "SCRAM-SHA-512,OAUTHBEARER",
                 "sasl.oauthbearer.jwks.endpoint.url",
-                keys.toUri().toString(),
+                provider.publish(directory),
                 "sasl.oauthbearer.expected.audience",
                 "milena",
                 "sasl.oauthbearer.expected.issuer",
-                "tests",
+                TokenProvider.ISSUER,
                 "milena.http-port.cors-origins",
                 NAMED + ",*",
                 "milena.http",
@@ -122,27 +114,11 @@ class HttpLoginsTest {
 
   @Test
   void aTokenHasToBeSignedForThisCluster() throws Exception {
-    RsaJsonWebKey foreign = RsaJwkGenerator.generateJwk(2048);
-    foreign.setKeyId("first");
-    assertThat(send("Bearer " + token(key, "milena", 10)).statusCode()).isEqualTo(200);
-    assertThat(send("Bearer " + token(key, "others", 10)).statusCode()).isEqualTo(401);
-    assertThat(send("Bearer " + token(key, "milena", -10)).statusCode()).isEqualTo(401);
-    assertThat(send("Bearer " + token(foreign, "milena", 10)).statusCode()).isEqualTo(401);
-  }
-
-  private static String token(RsaJsonWebKey signer, String audience, int minutes) throws Exception {
-    JwtClaims claims = new JwtClaims();
-    claims.setSubject("ana");
-    claims.setIssuer("tests");
-    claims.setAudience(audience);
-    claims.setIssuedAtToNow();
-    claims.setExpirationTimeMinutesInTheFuture(minutes);
-    JsonWebSignature signed = new JsonWebSignature();
-    signed.setPayload(claims.toJson());
-    signed.setKey(signer.getPrivateKey());
-    signed.setKeyIdHeaderValue(signer.getKeyId());
-    signed.setAlgorithmHeaderValue(AlgorithmIdentifiers.RSA_USING_SHA256);
-    return signed.getCompactSerialization();
+    TokenProvider foreign = new TokenProvider();
+    assertThat(send("Bearer " + provider.token("milena", 10)).statusCode()).isEqualTo(200);
+    assertThat(send("Bearer " + provider.token("others", 10)).statusCode()).isEqualTo(401);
+    assertThat(send("Bearer " + provider.token("milena", -10)).statusCode()).isEqualTo(401);
+    assertThat(send("Bearer " + foreign.token("milena", 10)).statusCode()).isEqualTo(401);
   }
 
   @Test
@@ -152,7 +128,7 @@ class HttpLoginsTest {
     lines.start();
     logger.addAppender(lines);
     try {
-      String token = token(key, "others", 10);
+      String token = provider.token("others", 10);
       String password = Base64.getEncoder().encodeToString("ana:hunter2".getBytes());
       String answers = send("Bearer " + token).body() + send("Basic " + password).body();
       String logged = lines.list.toString();

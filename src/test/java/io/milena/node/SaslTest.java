@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.milena.FreePorts;
+import io.milena.security.TokenProvider;
 import io.milena.wire.PeerSecurity;
 import io.milena.wire.PrivateClient;
 import io.milena.wire.handler.PrivateApi;
@@ -33,12 +34,6 @@ import org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule;
 import org.apache.kafka.common.security.plain.PlainLoginModule;
 import org.apache.kafka.common.security.scram.ScramLoginModule;
 import org.apache.kafka.common.security.token.delegation.DelegationToken;
-import org.jose4j.jwk.JsonWebKeySet;
-import org.jose4j.jwk.RsaJsonWebKey;
-import org.jose4j.jwk.RsaJwkGenerator;
-import org.jose4j.jws.AlgorithmIdentifiers;
-import org.jose4j.jws.JsonWebSignature;
-import org.jose4j.jwt.JwtClaims;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -213,46 +208,27 @@ class SaslTest {
 
   @Test
   void tokensMustBeSignedByTheProvider() throws Exception {
-    RsaJsonWebKey key = RsaJwkGenerator.generateJwk(2048);
-    key.setKeyId("first");
-    Path keys = directory.resolve("keys.json");
-    Files.writeString(keys, new JsonWebKeySet(key).toJson());
+    TokenProvider provider = new TokenProvider();
     TestNode node =
         start(
             "OAUTHBEARER",
             Map.of(
                 LISTENER + "oauthbearer.sasl.oauthbearer.jwks.endpoint.url",
-                keys.toUri().toString(),
+                provider.publish(directory),
                 "sasl.oauthbearer.expected.audience",
                 "milena",
                 "sasl.oauthbearer.expected.issuer",
-                "tests"));
-    RsaJsonWebKey foreign = RsaJwkGenerator.generateJwk(2048);
-    foreign.setKeyId("first");
-    try (Admin admin = bearer(node, token(key, "milena"))) {
+                TokenProvider.ISSUER));
+    TokenProvider foreign = new TokenProvider();
+    try (Admin admin = bearer(node, provider.token("milena", 10))) {
       isServed(admin);
     }
-    try (Admin admin = bearer(node, token(foreign, "milena"))) {
+    try (Admin admin = bearer(node, foreign.token("milena", 10))) {
       isRefused(admin, SaslAuthenticationException.class, "{\"status\":\"invalid_token\"}");
     }
-    try (Admin admin = bearer(node, token(key, "others"))) {
+    try (Admin admin = bearer(node, provider.token("others", 10))) {
       isRefused(admin, SaslAuthenticationException.class, "{\"status\":\"invalid_token\"}");
     }
-  }
-
-  private static String token(RsaJsonWebKey key, String audience) throws Exception {
-    JwtClaims claims = new JwtClaims();
-    claims.setSubject("ana");
-    claims.setIssuer("tests");
-    claims.setAudience(audience);
-    claims.setIssuedAtToNow();
-    claims.setExpirationTimeMinutesInTheFuture(10);
-    JsonWebSignature signed = new JsonWebSignature();
-    signed.setPayload(claims.toJson());
-    signed.setKey(key.getPrivateKey());
-    signed.setKeyIdHeaderValue(key.getKeyId());
-    signed.setAlgorithmHeaderValue(AlgorithmIdentifiers.RSA_USING_SHA256);
-    return signed.getCompactSerialization();
   }
 
   private Admin bearer(TestNode node, String token) throws Exception {

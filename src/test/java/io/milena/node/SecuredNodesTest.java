@@ -4,19 +4,18 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.milena.node.certificates.ClientProperties;
-import io.milena.node.certificates.NodeCertificates;
+import io.milena.ClientAccess;
 import io.milena.node.settings.HostPort;
 import io.milena.node.settings.SecuredDefaults;
 import io.milena.node.settings.StartupException;
 import io.milena.security.ClusterSecret;
-import io.milena.security.JoinToken;
 import io.milena.wire.PeerSecurity;
 import io.milena.wire.PrivateClient;
+import io.milena.wire.TlsFuzzer;
+import io.milena.wire.WireClient;
 import io.milena.wire.handler.PrivateApi;
 import io.milena.wire.transport.TlsContext;
 import java.io.IOException;
-import java.io.Reader;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.URI;
@@ -26,19 +25,14 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.KeyStore;
 import java.time.Duration;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Properties;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
-import javax.net.ssl.SSLContext;
-import javax.net.ssl.TrustManagerFactory;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.CreateDelegationTokenOptions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -47,6 +41,8 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.SaslAuthenticationException;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.security.token.delegation.DelegationToken;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -61,12 +57,14 @@ class SecuredNodesTest {
   @TempDir static Path directory;
   private static TestNode first;
   private static TestNode second;
+  private static ClientAccess access;
   private static String usedToken;
 
   @BeforeAll
   static void start() throws Exception {
     first = node(1, Map.of("milena.http", "127.0.0.1:0"));
-    usedToken = token(Duration.ofHours(1));
+    access = ClientAccess.administrator(first.bootstrap(), directory.resolve("data1"));
+    usedToken = access.joinToken(Duration.ofHours(1));
     second = join(2, usedToken);
   }
 
@@ -88,49 +86,14 @@ class SecuredNodesTest {
         id, Map.of("milena.cluster.join", first.bootstrap(), "milena.cluster.token", token));
   }
 
-  /** As the node has left it for its owner. */
-  private static Map<String, String> client() throws IOException {
-    Properties properties = new Properties();
-    try (Reader reader =
-        Files.newBufferedReader(directory.resolve("data1").resolve(ClientProperties.NAME))) {
-      properties.load(reader);
-    }
-    Map<String, String> settings = new HashMap<>();
-    properties.forEach((name, value) -> settings.put(name.toString(), value.toString()));
-    settings.put("bootstrap.servers", first.bootstrap());
-    return settings;
-  }
-
-  private static DelegationToken delegationToken(Duration life) throws Exception {
-    try (Admin admin = Admin.create(Map.<String, Object>copyOf(client()))) {
-      return admin
-          .createDelegationToken(
-              new CreateDelegationTokenOptions()
-                  .owner(JoinToken.OWNER)
-                  .maxLifetimeMs(life.toMillis()))
-          .delegationToken()
-          .get(30, TimeUnit.SECONDS);
-    }
-  }
-
-  private static String token(Duration life) throws Exception {
-    DelegationToken made = delegationToken(life);
-    NodeCertificates certificates = new NodeCertificates(directory.resolve("data1"));
-    return new JoinToken(
-            made.tokenInfo().tokenId(),
-            JoinToken.secretOf(made.hmac()),
-            JoinToken.fingerprint(certificates.authority().certificate()))
-        .text();
-  }
-
   @Test
   void stockClientsLogInByWhatTheNodeHasLeftForItsOwner() throws Exception {
-    try (Admin admin = Admin.create(Map.<String, Object>copyOf(client()))) {
+    try (Admin admin = access.admin()) {
       NewTopic topic = new NewTopic("t", 1, (short) 2).configs(Map.of("min.insync.replicas", "2"));
       admin.createTopics(List.of(topic)).all().get(30, TimeUnit.SECONDS);
     }
-    try (KafkaProducer<String, String> producer = first.producer(client());
-        KafkaConsumer<String, String> consumer = first.consumer(client())) {
+    try (KafkaProducer<String, String> producer = first.producer(access.settings());
+        KafkaConsumer<String, String> consumer = first.consumer(access.settings())) {
       producer.send(new ProducerRecord<>("t", "safe")).get(30, TimeUnit.SECONDS);
       consumer.assign(List.of(new TopicPartition("t", 0)));
       assertThat(consumer.poll(Duration.ofSeconds(30)))
@@ -141,50 +104,25 @@ class SecuredNodesTest {
 
   @Test
   void httpIsEncryptedAndAsksForTheSameUsers() throws Exception {
-    KeyStore trusted = KeyStore.getInstance("PKCS12");
-    trusted.load(null, null);
-    trusted.setCertificateEntry(
-        "authority", new NodeCertificates(directory.resolve("data1")).authority().certificate());
-    TrustManagerFactory managers =
-        TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-    managers.init(trusted);
-    SSLContext trusting = SSLContext.getInstance("TLS");
-    trusting.init(null, managers.getTrustManagers(), null);
-    HttpRequest.Builder request =
-        HttpRequest.newBuilder(
-            URI.create("https://" + first.node().httpAddress().orElseThrow() + "/v3/clusters"));
-    String login =
-        Base64.getEncoder()
-            .encodeToString((SecuredDefaults.ADMINISTRATOR + ":" + password()).getBytes(UTF_8));
-    try (HttpClient http = HttpClient.newBuilder().sslContext(trusting).build()) {
-      assertThat(http.send(request.build(), BodyHandlers.ofString()).statusCode()).isEqualTo(401);
-      assertThat(
-              http.send(
-                      request.header("Authorization", "Basic " + login).build(),
-                      BodyHandlers.ofString())
-                  .statusCode())
-          .isEqualTo(200);
+    HttpRequest request =
+        access.request(first.node().httpAddress().orElseThrow() + "/v3/clusters").build();
+    HttpRequest anonymous = HttpRequest.newBuilder(request.uri()).build();
+    try (HttpClient http = access.httpClient()) {
+      assertThat(http.send(anonymous, BodyHandlers.ofString()).statusCode()).isEqualTo(401);
+      assertThat(http.send(request, BodyHandlers.ofString()).statusCode()).isEqualTo(200);
     }
-  }
-
-  private static String password() throws IOException {
-    return client().get("sasl.jaas.config").replaceFirst(".*password=\"(.*)\";", "$1");
   }
 
   @Test
   void aWrongPasswordIsRefused() throws Exception {
-    Map<String, String> settings = client();
-    settings.computeIfPresent(
-        "sasl.jaas.config", (_, jaas) -> jaas.replaceFirst("password=\"..", "password=\"xx"));
-
-    refuseLogin(settings);
+    refuseLogin(access.as(SecuredDefaults.ADMINISTRATOR, "a guess").settings());
   }
 
   /** Whoever could log in by it would have a name, if one without rights. */
   @Test
   void aTokenToJoinIsNoLogin() throws Exception {
-    DelegationToken token = delegationToken(Duration.ofHours(1));
-    Map<String, String> settings = client();
+    DelegationToken token = access.delegationTokenToJoin(Duration.ofHours(1));
+    Map<String, String> settings = new HashMap<>(access.settings());
     settings.put(
         "sasl.jaas.config",
         "org.apache.kafka.common.security.scram.ScramLoginModule required username=\"%s\" password=\"%s\" tokenauth=\"true\";"
@@ -205,9 +143,9 @@ class SecuredNodesTest {
   @Test
   void aNodeJoinsByATokenOnceAndInTimeOnly() throws Exception {
     refuseToJoin(usedToken, "the token has been used, has expired");
-    refuseToJoin(token(Duration.ofMillis(1)), "the token has been used, has expired");
+    refuseToJoin(access.joinToken(Duration.ofMillis(1)), "the token has been used, has expired");
     refuseToJoin("", "the token (MILENA_TOKEN) is not one");
-    String good = token(Duration.ofHours(1));
+    String good = access.joinToken(Duration.ofHours(1));
     refuseToJoin(good.replaceFirst("\\.[^.]{4}", ".xxxx"), "does not let this node in");
     refuseToJoin(good.replaceFirst("....$", "xxxx"), "is not of the cluster that the token is for");
     assertThatThrownBy(() -> node(3, Map.of("milena.cluster.join", first.bootstrap())))
@@ -225,7 +163,7 @@ class SecuredNodesTest {
 
   @Test
   void whoHasNoSecretIsNoNode() throws Exception {
-    TlsContext trusting = TlsContext.ofClient(client());
+    TlsContext trusting = TlsContext.ofClient(access.settings());
     PeerSecurity encrypted = new PeerSecurity(trusting);
     ClusterSecret guessed = new ClusterSecret("guessed", Uuid.randomUuid());
     for (short api :
@@ -236,18 +174,56 @@ class SecuredNodesTest {
           .isInstanceOf(IOException.class);
     }
 
-    InetSocketAddress remoting =
-        new InetSocketAddress(
-            "127.0.0.1",
-            first.node().metadata().service().image().nodes().get(1).clusterAddress().port());
     try (Socket socket = new Socket()) {
-      socket.connect(remoting);
+      socket.connect(new InetSocketAddress("127.0.0.1", remotingPort()));
       socket.setSoTimeout(30_000);
       // With TLS 1.3 a client hears only when it reads that it should have shown a certificate.
       assertThatThrownBy(() -> trusting.connect(socket, "127.0.0.1", 1).getInputStream().read())
           .isInstanceOf(IOException.class)
           .hasMessageContaining("certificate_required");
     }
+  }
+
+  private static int remotingPort() {
+    return first.node().metadata().service().image().nodes().get(1).clusterAddress().port();
+  }
+
+  /**
+   * At every port. Akka's speaks to nobody without a certificate, so there is no more to damage.
+   */
+  @Test
+  void nothingThatComesBeforeALoginIsServedOrDoesHarm() throws Exception {
+    String topic = "not-for-strangers";
+    try (Admin admin = access.admin()) {
+      admin
+          .createTopics(List.of(new NewTopic(topic, 1, (short) 1)))
+          .all()
+          .get(30, TimeUnit.SECONDS);
+    }
+    int kafka = first.node().kafkaAddresses().getFirst().port();
+    int http = URI.create(first.http()).getPort();
+    byte[] byKafka =
+        WireClient.frame(ApiKeys.METADATA, 12, 1, new MetadataRequestData().setTopics(null));
+    byte[] byHttp =
+        "GET /topics HTTP/1.1\r\nHost: localhost\r\nAuthorization: Basic YWRtaW46eA==\r\nConnection: close\r\n\r\n"
+            .getBytes(UTF_8);
+    long seed = Long.getLong("milena.seed", System.nanoTime());
+    TlsFuzzer fuzzer = new TlsFuzzer(TlsContext.ofClient(access.settings()), seed);
+
+    for (int round = 0; round < Integer.getInteger("milena.fuzz.rounds", 30); round++) {
+      for (int port : List.of(kafka, http, remotingPort())) {
+        fuzzer.sendDamagedHello(port);
+      }
+      assertThat(fuzzer.sendDamaged(kafka, byKafka) + fuzzer.sendDamaged(http, byHttp))
+          .as("seed %d", seed)
+          .doesNotContain(topic);
+    }
+
+    try (Admin admin = access.admin()) {
+      assertThat(admin.listTopics().names().get(30, TimeUnit.SECONDS)).contains(topic);
+    }
+    httpIsEncryptedAndAsksForTheSameUsers();
+    whoHasNoSecretIsNoNode(); // Akka's port still answers.
   }
 
   private static void ask(PrivateClient client, short api) throws IOException {
@@ -263,10 +239,10 @@ class SecuredNodesTest {
   @Test
   void toolsAreShownNoSecret() throws Exception {
     ConfigResource node = new ConfigResource(ConfigResource.Type.BROKER, "1");
-    try (Admin admin = Admin.create(Map.<String, Object>copyOf(client()))) {
+    try (Admin admin = access.admin()) {
       assertThat(admin.describeConfigs(List.of(node)).all().get(30, TimeUnit.SECONDS).toString())
           .contains("User:" + SecuredDefaults.ADMINISTRATOR)
-          .doesNotContain(password(), "PRIVATE KEY")
+          .doesNotContain(access.password(), "PRIVATE KEY")
           .doesNotContain(
               Files.readString(directory.resolve("data1/metadata/cluster.secret")).strip());
     }

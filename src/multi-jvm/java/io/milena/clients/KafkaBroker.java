@@ -1,0 +1,73 @@
+package io.milena.clients;
+
+import io.milena.FreePorts;
+import java.io.Writer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Properties;
+import java.util.stream.Stream;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.utils.Utils;
+
+/** Apache Kafka as one process, broker and controller, to compare answers with. */
+final class KafkaBroker implements AutoCloseable {
+
+  private final Process process;
+
+  /**
+   * Starts it, without waiting until it serves; skips the test where it is not installed.
+   *
+   * @param settings with one listener, named after its protocol; that of the controller is added
+   */
+  KafkaBroker(Path directory, Map<String, String> settings) throws Exception {
+    String controller = "127.0.0.1:" + FreePorts.next();
+    String listener = settings.get("listeners");
+    String protocol = listener.substring(0, listener.indexOf(':'));
+    Properties all = Utils.mkProperties(settings);
+    all.putAll(
+        Map.of(
+            "process.roles", "broker,controller",
+            "node.id", "1",
+            "listeners", listener + ",CONTROLLER://" + controller,
+            "listener.security.protocol.map", "CONTROLLER:PLAINTEXT," + protocol + ":" + protocol,
+            "controller.listener.names", "CONTROLLER",
+            "controller.quorum.bootstrap.servers", controller,
+            "log.dirs", directory.resolve("data").toString(),
+            "offsets.topic.replication.factor", "1",
+            "transaction.state.log.replication.factor", "1",
+            "transaction.state.log.min.isr", "1"));
+    Path file = Files.createDirectories(directory).resolve("server.properties");
+    try (Writer writer = Files.newBufferedWriter(file)) {
+      all.store(writer, null);
+    }
+    ForeignClient.run(
+        java(
+            "kafka.tools.StorageTool",
+            "format",
+            "--standalone",
+            "--cluster-id=" + Uuid.randomUuid(),
+            "--config=" + file));
+    process =
+        new ProcessBuilder(java("kafka.Kafka", file.toString()))
+            .redirectErrorStream(true)
+            .redirectOutput(directory.resolve("output.txt").toFile())
+            .start();
+  }
+
+  private static String[] java(String... arguments) {
+    Stream<String> java =
+        Stream.of(
+            ForeignClient.JAVA,
+            "-XX:+UseSerialGC",
+            "-XX:TieredStopAtLevel=1",
+            "-cp",
+            ForeignClient.installed("broker") + "/*");
+    return Stream.concat(java, Stream.of(arguments)).toArray(String[]::new);
+  }
+
+  @Override
+  public void close() throws InterruptedException {
+    process.destroyForcibly().waitFor();
+  }
+}
