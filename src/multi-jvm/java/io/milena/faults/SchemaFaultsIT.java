@@ -7,7 +7,6 @@ import io.milena.faults.FaultCluster.Disks;
 import io.milena.metadata.config.SubjectStrategy;
 import io.milena.node.Await;
 import java.io.IOException;
-import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -43,8 +42,8 @@ class SchemaFaultsIT {
   private static final String TOPIC = "typed";
   private static final int KILLS = 3;
 
-  private final HttpClient http = HttpClient.newHttpClient();
   private final Map<String, Integer> acknowledged = new ConcurrentHashMap<>();
+  private HttpClient http;
   private volatile boolean isDone;
 
   @Test
@@ -61,7 +60,8 @@ class SchemaFaultsIT {
             SubjectStrategy.RECORD_NAME.className()));
     List<String> addresses =
         List.of(cluster.node(1).http(), cluster.node(2).http(), cluster.node(3).http());
-    try (http;
+    http = cluster.access().httpClient();
+    try (var _ = http;
         ExecutorService threads = Executors.newCachedThreadPool()) {
       List<Future<List<Long>>> writers =
           addresses.stream().map(each -> threads.submit(() -> write(cluster, each))).toList();
@@ -104,7 +104,7 @@ class SchemaFaultsIT {
     List<Future<RecordMetadata>> sent = new ArrayList<>();
     try (var producer =
         new KafkaProducer<>(
-            Map.of("bootstrap.servers", cluster.bootstrap()),
+            cluster.access().with(Map.of()),
             new ByteArraySerializer(),
             new ByteArraySerializer())) {
       while (!isDone) {
@@ -137,7 +137,7 @@ class SchemaFaultsIT {
   }
 
   private static HttpRequest.Builder request(String address, String path) {
-    return HttpRequest.newBuilder(URI.create("http://" + address + path));
+    return CLUSTER.cluster().access().request(address + path);
   }
 
   /** Again where stock clients would: while the node is gone, or says so. */
