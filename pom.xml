@@ -50,8 +50,8 @@
     <uplot.version>1.6.30</uplot.version>
     <skipITs>false</skipITs>
     <skipUnitTests>false</skipUnitTests>
-    <!-- What `mvn verify` leaves out: the faults that take minutes. -->
-    <excludedFaults>whole-list</excludedFaults>
+    <!-- What `mvn verify` leaves out: the faults that take minutes, and the tests of Connect beside the chain. -->
+    <excludedFaults>whole-list,connect</excludedFaults>
     <integrationTests>**/*IT.java</integrationTests>
     <integrationTestReruns>1</integrationTestReruns>
 
@@ -715,6 +715,16 @@
         <skipUnitTests>true</skipUnitTests>
         <excludedFaults/>
         <integrationTests>io/milena/faults/*IT.java</integrationTests>
+        <integrationTestReruns>0</integrationTestReruns>
+      </properties>
+    </profile>
+    <profile>
+      <!-- mvn verify -Pconnect: all tests with Connect workers, and nothing else. -->
+      <id>connect</id>
+      <properties>
+        <skipUnitTests>true</skipUnitTests>
+        <excludedFaults/>
+        <integrationTests>io/milena/connect/*IT.java,**/PipelinesConsoleIT.java</integrationTests>
         <integrationTestReruns>0</integrationTestReruns>
       </properties>
     </profile>
