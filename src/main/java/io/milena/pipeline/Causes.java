@@ -40,6 +40,10 @@ public final class Causes {
               "history topic.* missing",
               "Set snapshot.mode = recovery if no table has changed since, or copy everything anew"
                   + " by 'bin/milena connect reset'"),
+          new Remedy("check the logs", "'bin/milena connect logs NAME' prints them"),
+          new Remedy(
+              "InvalidTopicException",
+              "A topic's name has only letters, digits, '.', '_' and '-', and no quotes around it"),
           new Remedy(
               "wal_level", "In PostgreSQL: ALTER SYSTEM SET wal_level = logical, and restart it"),
           new Remedy(
@@ -70,7 +74,7 @@ public final class Causes {
                 + " .*")) {
       innermost = causes.getLast().replaceFirst("^(\\w+\\.)+", ""); // Their message is a bare name.
     }
-    String said = shortened(innermost.replaceFirst("[.:]$", ""), LENGTH_MAX);
+    String said = shortened(UrlPasswords.hidden(innermost.replaceFirst("[.:]$", "")), LENGTH_MAX);
     String all = String.join("\n", causes);
     return REMEDIES.stream()
         .filter(remedy -> remedy.sign.matcher(all).find())

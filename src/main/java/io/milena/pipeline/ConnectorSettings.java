@@ -116,6 +116,7 @@ public final class ConnectorSettings {
                         setting,
                         running.getOrDefault(setting, "(not set)"),
                         wanted.getOrDefault(setting, "(not set)")))
+        .map(UrlPasswords::hidden)
         .toList();
   }
 

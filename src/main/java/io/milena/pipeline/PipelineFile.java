@@ -58,6 +58,7 @@ public record PipelineFile(String directory, String fileName, String text) {
     return new PipelineFile(
         nameOf(file.resolve("..")),
         file.getFileName().toString(),
-        new String(Files.readAllBytes(file), UTF_8));
+        // Editors on Windows begin with a byte order mark.
+        new String(Files.readAllBytes(file), UTF_8).replaceFirst("^\\uFEFF", ""));
   }
 }

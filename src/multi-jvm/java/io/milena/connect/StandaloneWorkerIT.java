@@ -112,6 +112,33 @@ class StandaloneWorkerIT {
   }
 
   @Test
+  void aDirectoryThatCannotBeReadIsInTheStatusUntilItCan() throws Exception {
+    Path link =
+        Files.createSymbolicLink(worker.pipelines.resolve("lost.properties"), Path.of("nowhere"));
+    await("_directory", status -> status.path("cause").asText().contains("lost.properties"));
+    Files.delete(link);
+    await("_directory", JsonNode::isMissingNode);
+  }
+
+  @Test
+  void theDryRunKnowsTheSlipsOfNewcomers() throws Exception {
+    Commands.run(0, "topics", "create", "db.public.orders", "--bootstrap", node.bootstrap());
+    String text =
+        """
+        connector.class = FileStreamSink
+        topics = db.shop.orders, "quoted"
+        password = ${PASSWORD}
+        url = http://ana:sesame@db
+        """;
+    assertThat(put("slips?dry_run=true", text).body())
+        .contains(
+            "did you mean db.public.orders?",
+            "no quotes",
+            "write ${env:PASSWORD}",
+            "url can be read");
+  }
+
+  @Test
   void refusalsOfTheWorkerReachTheCaller() throws Exception {
     assertThat(put("wrong", "connector.class = Nothing").statusCode()).isEqualTo(422);
     assertThat(put("wrong?group=nobody", "a = b").body())

@@ -2,11 +2,15 @@ package io.milena.pipeline;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -23,6 +27,13 @@ class PipelineTest {
     assertThat(pipeline.settings())
         .isEqualTo(Map.of("topics", "a, b", "path", "c:\\", "last", "1"));
     assertThat(pipeline.settings().keySet().stream().map(pipeline::line)).containsExactly(2, 5, 6);
+  }
+
+  @Test
+  void aByteOrderMarkIsNoPartOfTheFirstSetting(@TempDir Path directory) throws IOException {
+    Path file = Files.writeString(directory.resolve("a.properties"), "\uFEFFx = 1\r\n");
+    assertThat(new Pipeline(PipelineFile.read(file).getFirst()).settings())
+        .isEqualTo(Map.of("x", "1"));
   }
 
   @Test

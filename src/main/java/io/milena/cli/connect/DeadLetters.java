@@ -1,6 +1,8 @@
 package io.milena.cli.connect;
 
+import io.milena.cli.CliException;
 import io.milena.cli.Connection;
+import io.milena.cli.ExitCode;
 import io.milena.cli.Failures;
 import io.milena.pipeline.message.PipelineStatus;
 import io.milena.pipeline.message.Ranges;
@@ -95,6 +97,7 @@ final class DeadLetters implements AutoCloseable {
     org.apache.kafka.clients.producer.Callback noted =
         (_, thrown) -> failure.compareAndSet(null, thrown);
     deleteBefore(starts); // Nothing, but it shows whether one may.
+    requireUntouched();
     try (KafkaProducer<byte[], byte[]> producer = connection.producer(Map.of())) {
       read(
           starts,
@@ -126,7 +129,18 @@ final class DeadLetters implements AutoCloseable {
     if (failed != null) {
       throw Failures.failed("send the dead letters, which are all still there", failed);
     }
+    requireUntouched();
     deleteBefore(ends);
+  }
+
+  /** Reading from a start that is gone may pass over letters, which must not be deleted then. */
+  private void requireUntouched() {
+    if (!consumer.beginningOffsets(starts.keySet()).equals(starts)) {
+      throw new CliException(
+          ExitCode.CONFLICT,
+          "dead letters were taken out meanwhile, so this command deletes none: 'bin/milena connect errors %s' shows what is left"
+              .formatted(pipeline));
+    }
   }
 
   private void deleteBefore(Map<TopicPartition, Long> offsets) {

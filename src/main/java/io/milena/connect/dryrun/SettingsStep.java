@@ -7,6 +7,7 @@ import io.milena.common.Spelling;
 import io.milena.pipeline.Causes;
 import io.milena.pipeline.KnownConnector;
 import io.milena.pipeline.Pipeline;
+import io.milena.pipeline.UrlPasswords;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -90,7 +91,14 @@ final class SettingsStep {
   }
 
   private String resolve(Map<String, ConfigProvider> providers, String setting, String value) {
-    if (Pipeline.isSecret(setting) && !value.isEmpty() && !value.contains("${")) {
+    if (Pipeline.isSecret(setting) && value.matches("\\$\\{\\w+}")) {
+      trial.add(
+          SETTINGS,
+          WARNING,
+          setting,
+          "%s is taken as it stands: write %s".formatted(value, value.replace("{", "{env:")));
+    } else if (UrlPasswords.isWrittenIn(value)
+        || (Pipeline.isSecret(setting) && !value.isEmpty() && !value.contains("${"))) {
       trial.add(
           SETTINGS,
           WARNING,

@@ -174,11 +174,18 @@ final class TopicsStep {
                     trial.pipeline.file().fileName()));
   }
 
+  /** In PREFIX.MIDDLE.TABLE the middle is MySQL's database, but PostgreSQL's schema. */
+  private static Optional<String> ofSameTable(String topic, Set<String> topics) {
+    String table = "." + topic.substring(topic.lastIndexOf('.') + 1);
+    return topics.stream().filter(each -> each.endsWith(table)).findFirst();
+  }
+
   private void missing(Need need, Set<String> existing) {
     String topic = need.resource().name();
     Set<String> topics = new TreeSet<>(existing);
     wouldBeWritten.forEach(record -> topics.add(record.topic()));
-    Optional<String> meant = Spelling.nearest(topic, topics, 2);
+    Optional<String> meant =
+        Spelling.nearest(topic, topics, 2).or(() -> ofSameTable(topic, topics));
     boolean mayBeMade =
         needsOfSources.stream()
             .anyMatch(each ->

@@ -1,5 +1,6 @@
 package io.milena.connect.worker;
 
+import io.milena.pipeline.Causes;
 import io.milena.pipeline.Finding;
 import io.milena.pipeline.PipelineFile;
 import io.milena.pipeline.Restarts;
@@ -25,6 +26,9 @@ final class FollowedDirectory {
 
   private static final Logger LOG = LoggerFactory.getLogger(FollowedDirectory.class);
 
+  /** Stands among the pipelines while the directory cannot be read; no file can have this name. */
+  private static final String ITSELF = "_directory";
+
   private record Refusal(String faults, Restarts tries) {}
 
   private final Path directory;
@@ -40,8 +44,15 @@ final class FollowedDirectory {
   }
 
   /** Does what is due. Files count once two looks have found the same: editors write in steps. */
-  void look() throws IOException, InterruptedException {
-    List<PipelineFile> files = PipelineFile.read(directory);
+  void look() throws InterruptedException {
+    List<PipelineFile> files;
+    try {
+      files = PipelineFile.read(directory);
+    } catch (IOException failure) {
+      noteUnreadable(failure);
+      return;
+    }
+    refusals.remove(ITSELF);
     if (!files.equals(seen)) {
       seen = files;
       return;
@@ -51,6 +62,15 @@ final class FollowedDirectory {
       refusals.keySet().retainAll(files.stream().map(PipelineFile::name).toList());
       operations.removeOthers(PipelineFile.nameOf(directory), files, false);
       applied = files;
+    }
+  }
+
+  private void noteUnreadable(IOException failure) {
+    String fault =
+        "no change is applied until all of %s can be read: %s"
+            .formatted(directory, Causes.sentence(failure));
+    if (refusals.put(ITSELF, new Refusal(fault, Restarts.NONE)) == null) {
+      LOG.warn("{}", fault);
     }
   }
 

@@ -96,24 +96,25 @@ final class Supervisor {
     }
     List<String> topics =
         herder.connectorActiveTopics(name).topics().stream().sorted().limit(TOPICS_MAX).toList();
+    long deadLetters = letters.getOrDefault(deadLetterTopic(connector), 0L);
     return new PipelineStatus(
         name,
         connector.type().toString(),
         KnownConnector.simpleName(connector.config().getOrDefault(Pipeline.CONNECTOR, "")),
         topics,
         deadLetterTopic(connector),
-        letters.getOrDefault(deadLetterTopic(connector), 0L),
-        remark(connector, topics),
+        deadLetters,
+        remark(connector, topics.isEmpty() && deadLetters == 0),
         parts);
   }
 
-  private static String remark(ConnectorInfo connector, List<String> topics) {
+  private static String remark(ConnectorInfo connector, boolean hasSeenNothing) {
     Map<String, String> settings = connector.config();
     if (!ConnectorSettings.isAsApplied(settings)) {
       return "made or changed by REST: 'bin/milena connect apply FILE --dry-run' shows how it"
           + " differs from a file";
     }
-    return topics.isEmpty() && connector.type() == ConnectorType.SINK
+    return hasSeenNothing && connector.type() == ConnectorType.SINK
         ? "no record has come from %s yet"
             .formatted(settings.getOrDefault("topics", settings.get("topics.regex")))
         : "";

@@ -2,11 +2,12 @@ package io.milena.connect.worker;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.LoggerContext;
-import ch.qos.logback.classic.encoder.PatternLayoutEncoder;
+import ch.qos.logback.classic.PatternLayout;
 import ch.qos.logback.classic.sift.SiftingAppender;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.Appender;
 import ch.qos.logback.core.Context;
+import ch.qos.logback.core.encoder.LayoutWrappingEncoder;
 import ch.qos.logback.core.rolling.FixedWindowRollingPolicy;
 import ch.qos.logback.core.rolling.RollingFileAppender;
 import ch.qos.logback.core.rolling.SizeBasedTriggeringPolicy;
@@ -14,6 +15,7 @@ import ch.qos.logback.core.sift.AbstractDiscriminator;
 import ch.qos.logback.core.spi.ContextAware;
 import ch.qos.logback.core.spi.LifeCycle;
 import ch.qos.logback.core.util.FileSize;
+import io.milena.pipeline.UrlPasswords;
 import io.milena.pipeline.WorkerDirectory;
 import java.nio.file.Path;
 import java.util.Objects;
@@ -107,12 +109,14 @@ final class WorkerLogs {
     return LoggingContext.forConnector(pipeline);
   }
 
-  private static Appender<ILoggingEvent> file(Context context, Path path) {
+  static Appender<ILoggingEvent> file(Context context, Path path) {
     RollingFileAppender<ILoggingEvent> file = new RollingFileAppender<>();
     file.setName(path.toString());
     file.setFile(path.toString());
-    PatternLayoutEncoder encoder = new PatternLayoutEncoder();
-    encoder.setPattern("%d{yyyy-MM-dd HH:mm:ss.SSS} %-5level %logger{0}: %msg%n%ex{8}");
+    PatternLayout layout = new WithoutPasswords();
+    layout.setPattern("%d{yyyy-MM-dd HH:mm:ss.SSS} %-5level %logger{0}: %msg%n%ex{8}");
+    LayoutWrappingEncoder<ILoggingEvent> encoder = new LayoutWrappingEncoder<>();
+    encoder.setLayout(started(layout, context));
     file.setEncoder(started(encoder, context));
     FixedWindowRollingPolicy rolling = new FixedWindowRollingPolicy();
     rolling.setParent(file);
@@ -129,6 +133,14 @@ final class WorkerLogs {
     part.setContext(context);
     part.start();
     return part;
+  }
+
+  private static final class WithoutPasswords extends PatternLayout {
+
+    @Override
+    public String doLayout(ILoggingEvent event) {
+      return UrlPasswords.hidden(super.doLayout(event));
+    }
   }
 
   private static final class ByPipeline extends AbstractDiscriminator<ILoggingEvent> {
