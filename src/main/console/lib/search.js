@@ -8,6 +8,9 @@ const SHOWN_BYTES = 2048;
 /** After so many requests without a full page, the user is asked whether to go on. */
 const REQUESTS_MAX = 20;
 
+/** Characters of a position that a header takes, also through a proxy. */
+const HEADER_MAX = 4000;
+
 /**
  * Without `from` it reads backward from the topic's end, and takes up what comes after that; else forward. What it has are stretches of
  * the log without a gap between them, each with the position at which reading goes on below it.
@@ -19,6 +22,8 @@ export class Search {
   hasJumped = false;
   /** Offsets that have come since, and are not searched yet. */
   behind = 0;
+  /** Partitions whose records are missing here, as they had no leader. */
+  leftOut = [];
   failure = null;
   #end = null;
   #last = Promise.resolve();
@@ -49,6 +54,7 @@ export class Search {
         if (this.stretches.at(-1)?.next === null) return;
         const stretch = await this.#read(this.from ? 'forward' : 'backward', this.stretches.at(-1)?.next, PAGE - found);
         this.#end ??= stretch.end;
+        this.leftOut = [...new Set([...this.leftOut, ...stretch.left_out])];
         this.stretches.push(stretch);
         found += stretch.records.length;
         while (this.records.length > SHOWN_MAX) this.#searchedAbove += this.stretches.shift().searched;
@@ -62,9 +68,10 @@ export class Search {
     this.#run(async () => {
       const newer = this.#end && !this.#searchedAbove && (await this.#read('forward', this.#end, 2 * PAGE));
       this.hasJumped = Boolean(newer?.next) && newer.records.length === 2 * PAGE;
-      if (!newer || this.hasJumped) {
+      // What a partition brings back with it belongs between the records that are shown.
+      if (!newer || this.hasJumped || String(newer.left_out) !== String(this.leftOut)) {
         const newest = await this.#read('backward', null, PAGE);
-        [this.stretches, this.#end, this.#searchedAbove, this.behind] = [[newest], newest.end, 0, 0];
+        [this.stretches, this.#end, this.#searchedAbove, this.behind, this.leftOut] = [[newest], newest.end, 0, 0, newest.left_out];
         return;
       }
       if (newer.records.length) {
@@ -83,11 +90,13 @@ export class Search {
   }
 
   #read(direction, position, limit) {
-    return ask('GET', '/records', {
+    const options = {
       query: { ...this.query, direction, limit, cut: SHOWN_BYTES, from: position ? null : this.from },
-      headers: position && { 'Last-Event-ID': position },
       signal: this.#leaving.signal,
-    });
+    };
+    return position?.length > HEADER_MAX
+      ? ask('POST', '/records:search', { ...options, body: { position } })
+      : ask('GET', '/records', { ...options, headers: position && { 'Last-Event-ID': position } });
   }
 
   /** One after the other: each begins at the positions that the last has left. */
@@ -104,7 +113,8 @@ export class Search {
 
 /** One record in full, decoded by its schema or as its bytes are. */
 export async function whole({ topic, partition, offset }, decode) {
-  const { records } = await ask('GET', '/records', { query: { topic, partition, from: offset, direction: 'forward', limit: 1, decode } });
+  const { records, left_out } = await ask('GET', '/records', { query: { topic, partition, from: offset, direction: 'forward', limit: 1, decode } });
+  if (left_out.length) throw new Error(`Partition ${partition} has no leader now`);
   if (records[0]?.offset !== offset) throw new Error('This record is no longer in the log');
   return records[0];
 }

@@ -22,6 +22,8 @@ const FIELDS = [
   { name: 'from', label: 'From offset or time', placeholder: 'newest', list: 'places' },
 ];
 
+const NAMED_MAX = 20;
+
 function Question({ query }) {
   const form = useRef();
   useEffect(() => FIELDS.forEach(({ name }) => (form.current.elements[name].value = query[name] ?? '')), [query]);
@@ -38,12 +40,17 @@ function Question({ query }) {
 }
 
 /** Never "nothing" for what was not looked at. */
-function extent({ searched, remaining, behind, hasJumped, stretches, failure }, shown) {
+function extent({ searched, remaining, behind, hasJumped, stretches, leftOut, failure }, shown) {
   if (!stretches.length) return failure ? '' : 'Searching…';
   const all = searched + remaining + behind;
   const looked = searched < all ? `${number(searched)} of ${number(all)}` : `all ${number(all)}`;
-  return `${count(shown, 'record')} shown, searched ${looked}.${hasJumped ? ' More come than can be shown: pause to read back without a gap.' : ''}`;
+  return `${count(shown, 'record')} shown, searched ${looked}${leftOut.length ? ' that can be read' : ''}.${hasJumped ? ' More come than can be shown: pause to read back without a gap.' : ''}`;
 }
+
+const LeftOut = ({ of }) => of.length > 0 && html`
+  <p class="notice warning" role="status">
+    Not searched, for lack of a leader: ${count(of.length, 'partition')} (${of.slice(0, NAMED_MAX).join(', ')}${of.length > NAMED_MAX && ', …'}).
+  </p>`;
 
 function Found({ topic, asked, query, view }) {
   const [, redraw] = useState();
@@ -55,16 +62,19 @@ function Found({ topic, asked, query, view }) {
     return () => search.close();
   }, []);
   useEffect(() => {
-    const isDue = followed.current !== view.topic.written || search.behind || (search.failure && search.failure.status !== 400);
+    const isDue = followed.current !== view.topic.written || search.behind || search.leftOut.length || (search.failure && search.failure.status !== 400);
     if (isDue && !asked.from && !isPaused && !search.isBusy) {
       followed.current = view.topic.written;
       search.follow();
     }
   }, [view.at_ms, isPaused]);
 
-  const { records, remaining } = search;
+  const { records, remaining, leftOut } = search;
   const deadLetters = records.filter(isDeadLetter);
-  const save = () => download(`${topic}.ndjson`, '/stream', { ...asked, topics: topic, from: asked.from || 'earliest', follow: false, as: 'ndjson' });
+  const save = async () => {
+    if (leftOut.length) throw new Error('Not all can be downloaded now: search in a partition that has a leader');
+    await download(`${topic}.ndjson`, '/stream', { ...asked, topics: topic, from: asked.from || 'earliest', follow: false, as: 'ndjson' });
+  };
   const more = () => {
     setPaused(true);
     search.more();
@@ -79,13 +89,14 @@ function Found({ topic, asked, query, view }) {
       <button title="All that matches, not only what is shown" onClick=${() => save().catch(failure => announce(failure.message))}>Download</button>
     </div>
     <${Failure} of=${search.failure} />
+    <${LeftOut} of=${leftOut} />
     ${records.length > 0 && html`
       <div class="card records">
         <div aria-hidden="true"><span>Time</span><span>Partition · offset</span><span>Key</span><span>Value</span></div>
         ${records.map(record => html`<${Record} key="${record.partition} ${record.offset}" record=${record} onOpen=${() => setPaused(true)} />`)}
       </div>`}
     ${!records.length && search.stretches.length > 0 && html`
-      <div class="card empty">${remaining ? 'Nothing found so far.' : search.searched ? 'No record matches.' : 'No records here yet.'}</div>`}
+      <div class="card empty">${remaining || leftOut.length ? 'Nothing found so far.' : search.searched ? 'No record matches.' : 'No records here yet.'}</div>`}
     ${remaining > 0 && html`
       <div class="pager"><span class="muted">${number(remaining)} not searched yet</span><button onClick=${more}>${asked.from ? 'Newer' : 'Older'} records</button></div>`}`;
 }
@@ -99,5 +110,5 @@ export default function Records({ name, query }) {
   };
   return html`
     <${TopicHeader} name=${name} tab="/records" live=${live}><${Produce} label="Produce" look="primary" topic=${name} /><//>
-    ${live.view && html`<${Question} query=${query} /><${Found} key=${asText(asked)} topic=${name} asked=${asked} query=${query} view=${live.view} />`}`;
+    ${live.view && html`<${Question} query=${query} /><${Found} key=${live.view.topic.id + asText(asked)} topic=${name} asked=${asked} query=${query} view=${live.view} />`}`;
 }

@@ -33,6 +33,13 @@ async function produce(topic, { partition, key, value, headers = [] }) {
 export function Produce({ topic, label, look, raw = {}, decoded = {} }) {
   const format = part => (decoded[`${part}Schema`] ? 'SCHEMA' : `${part}Base64` in decoded ? 'BINARY' : 'STRING');
   const text = part => decoded[`${part}Base64`] ?? decoded[part] ?? '';
+  // Inputs drop or change line breaks, and an empty key looks like none: what is not touched keeps its bytes.
+  const shown = { key: text('key').replace(/[\r\n]/g, ''), value: text('value').replace(/\r\n?/g, '\n') };
+  const entered = (part, fields) => {
+    const isKept = raw.topic && raw[part] !== null && fields[part] === shown[part] && fields[`${part}Format`] === format(part);
+    if (isKept) return data('BINARY', base64Of(raw, part));
+    return part === 'key' && fields.key === '' ? null : data(fields[`${part}Format`], fields[part], decoded[`${part}Schema`]);
+  };
   // A header whose line is not touched keeps its bytes, whatever they are.
   const kept = (raw.headers ?? []).map(header => [`${header.key}=${header.valueBase64 ?? header.value ?? ''}`.replace(/[\r\n]/g, ' '), { name: header.key, value: base64Of(header, 'value') }]);
   const header = line => {
@@ -41,14 +48,14 @@ export function Produce({ topic, label, look, raw = {}, decoded = {} }) {
   };
   const submit = fields => produce(topic, {
     partition: fields.partition === '' ? null : Number(fields.partition),
-    key: fields.key === '' ? null : data(fields.keyFormat, fields.key, decoded.keySchema),
-    value: fields.tombstone ? null : data(fields.valueFormat, fields.value, decoded.valueSchema),
+    key: entered('key', fields),
+    value: fields.tombstone ? null : entered('value', fields),
     headers: fields.headers.split(/\r?\n/).filter(Boolean).map(header),
   });
   return html`
     <${Action} label=${label} look=${look} title="Produce to ${topic}" submit="Produce" onSubmit=${submit}>
-      <${Field} label="Key" name="key" value=${text('key')} placeholder="none" />
-      <${Field} label="Value" name="value" value=${text('value')} rows="7" />
+      <${Field} label="Key" name="key" value=${shown.key} placeholder="none" />
+      <${Field} label="Value" name="value" value=${shown.value} rows="7" />
       <label class="check"><input type="checkbox" name="tombstone" defaultChecked=${raw.value === null} />No value: a tombstone</label>
       <div class="fields">
         <${Field} label="The key is" name="keyFormat" value=${format('key')} options=${FORMATS} />

@@ -27,8 +27,9 @@ final class QueryParameters {
         OpenApi.operations(document)
             .forEach((resource, operation) -> {
               Set<String> names = new TreeSet<>();
-              for (JsonNode parameter : operation.path("parameters")) {
-                // Shared ones, which have a $ref, are in paths.
+              for (JsonNode each : operation.path("parameters")) {
+                JsonNode parameter =
+                    each.has("$ref") ? document.at(each.get("$ref").asText().substring(1)) : each;
                 if (parameter.path("in").asText().equals("query")) {
                   names.add(parameter.path("name").asText());
                 }

@@ -233,6 +233,29 @@ class ConsoleIT {
   }
 
   @Test
+  void aCopyKeepsWhatWasNotEditedAndNoRecordOutlivesItsTopic() throws Exception {
+    create("notes");
+    producer.send(new ProducerRecord<>("notes", 0, "two\nlines", "dear\r\nall")).get();
+    visitor.open("/topics/notes/records");
+    visitor.press("dear");
+    visitor.press("Edit a copy");
+    visitor.type("Partition", "1");
+    visitor.enter();
+    assertThat(read("notes", 1, 0))
+        .extracting(ConsumerRecord::key, ConsumerRecord::value)
+        .containsExactly("two\nlines", "dear\r\nall");
+
+    visitor.whileAway(() -> {
+      admin.deleteTopics(List.of("notes")).all().get();
+      create("notes");
+      return null;
+    });
+    visitor.sees("No records here yet");
+    // The page may have been told of the moment between the two topics.
+    assertThat(visitor.takeErrors()).allMatch(error -> error.contains("404"));
+  }
+
+  @Test
   void deadLettersGoBackAfterAPreview() throws Exception {
     create("mails");
     create("mails-errors");
@@ -366,5 +389,7 @@ class ConsoleIT {
         "only node 3 has all records",
         "a replica is missing");
     visitor.inspect("why");
+    visitor.open(
+        "/topics/audit/records", "for lack of a leader: 1 partition (0)", "Nothing found so far");
   }
 }

@@ -60,7 +60,7 @@ class BrowsingTest {
     HttpClients.until(() -> admin.describeCluster().nodes().get().size() == 2, "both are there");
     admin
         .createTopics(
-            Stream.of("mixed", "timed", "long", "dead", "origin", "encoded")
+            Stream.of("mixed", "timed", "long", "dead", "origin", "encoded", "wide")
                 .map(name ->
                     new NewTopic(name, Map.of(0, List.of(1), 1, List.of(2)))
                         .configs(Map.of("retention.ms", "-1")))
@@ -121,6 +121,15 @@ class BrowsingTest {
             new ProducerRecord<>(
                 topic, partition, timestampMs, Utils.utf8("k"), value, List.of(headers)))
         .get();
+  }
+
+  @Test
+  void aPositionThatFitsNoHeaderIsTakenInABody() throws Exception {
+    send("wide", 0, 1, Utils.utf8("before"));
+    send("wide", 0, 2, Utils.utf8("behind"));
+    String body = "{\"position\": \"wide:0=1%s\"}".formatted(",9999=123456789012".repeat(10_000));
+    JsonNode page = json(http.send("POST", "/records:search?topic=wide", "application/json", body));
+    assertThat(page.findValuesAsText("value")).containsExactly("before");
   }
 
   private record Sent(int partition, String key, boolean isCommitted) {}

@@ -83,6 +83,7 @@ class HttpRightsTest {
       GET /stream                                             | topics=guarded&follow=false&group=watchers | | READ TOPIC, READ GROUP
       GET /stream                                             | topics=guarded&follow=false&group=watchers&share=false&from=committed | | READ TOPIC, DESCRIBE GROUP
       GET /records                                            | topic=guarded | | READ TOPIC
+      POST /records:search                                    | topic=guarded | {"position": "guarded:0=0"} | READ TOPIC
       POST /records:resend                                    | | {"topic": "guarded", "records": [{"partition": 0, "offset": 0}], "to": "same"} | READ TOPIC, WRITE TOPIC
       GET /pipelines                                          | | | READ TOPIC connect-reports
       GET /pipelines:examples                                 | | | READ TOPIC connect-reports
@@ -398,6 +399,15 @@ class HttpRightsTest {
     if (resource.contains("/instances/")) {
       createInstance();
     }
+  }
+
+  @Test
+  void theIdOfASchemaDoesNotGiveItsTopicAway() throws Exception {
+    prepare("GET /schemas/ids/{id}");
+    allow(List.of("READ GROUP"));
+    assertThat(ask("GET /schemas/ids/{id}", null, null).body())
+        .contains("40301")
+        .doesNotContain(TOPIC);
   }
 
   @Test

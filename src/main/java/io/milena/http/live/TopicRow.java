@@ -62,6 +62,7 @@ record TopicRow(
   ObjectNode json(MetadataImage image) {
     return Answers.object()
         .put("name", name())
+        .put("id", topic.id().toString())
         .put("partitions", partitions())
         .put(
             "replication_factor",

@@ -23,6 +23,7 @@ import io.milena.http.view.RecordJson;
 import io.milena.metadata.image.TopicImage;
 import io.milena.notation.StartOffset;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -36,7 +37,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.utils.Utils;
 
-/** {@code GET /records}, a page of a topic, and {@code POST /records:resend}. */
+/** {@code /records}: pages of a topic, and sending records again. */
 public final class RecordEndpoints {
 
   private static final int LIMIT = 50;
@@ -63,7 +64,8 @@ public final class RecordEndpoints {
   /** What it serves. */
   public List<Endpoint> endpoints() {
     return List.of(
-        new Endpoint("GET", "/records", this::page),
+        new Endpoint("GET", "/records", exchange -> page(exchange, ReadQuery.of(exchange))),
+        new Endpoint("POST", "/records:search", this::search),
         new Endpoint("POST", "/records:resend", this::resend));
   }
 
@@ -84,9 +86,22 @@ public final class RecordEndpoints {
     return topic;
   }
 
-  private CompletionStage<HttpResponse> page(Exchange exchange) {
+  /** The position is in the body: that of many partitions fits no header. */
+  private CompletionStage<HttpResponse> search(Exchange exchange) {
+    return bodies
+        .json(exchange)
+        .thenCompose(body -> {
+          if (body.size() != 1 || !body.path("position").isTextual()) {
+            throw HttpFailure.badRequest(
+                "send {\"position\": \"...\"} alone: all else is in the query, as for GET"
+                    + " /records");
+          }
+          return page(exchange, ReadQuery.of(exchange).at(body.path("position").asText()));
+        });
+  }
+
+  private CompletionStage<HttpResponse> page(Exchange exchange, ReadQuery query) {
     TopicImage topic = toRead(exchange, exchange.query("topic").orElse(""));
-    ReadQuery query = ReadQuery.of(exchange);
     query.requirePartitionsIn(List.of(topic));
     boolean isBackward =
         switch (exchange.query("direction").orElse("backward")) {
@@ -94,14 +109,17 @@ public final class RecordEndpoints {
           case "forward" -> false;
           default -> throw HttpFailure.badRequest("direction is backward or forward");
         };
+    List<TopicPartition> asked = partitions(topic, query::reads);
     Page page =
         new Page(
             topic,
+            asked,
             isBackward,
             (int) exchange.queryLong("limit", LIMIT, 1, RECORDS_MAX),
             query.filter(),
             RecordJson.of(exchange, false));
-    List<TopicPartition> partitions = partitions(topic, query::reads);
+    List<TopicPartition> partitions =
+        asked.stream().filter(each -> exchange.apis().leader(each).isPresent()).toList();
     return beginnings(exchange, query, partitions, isBackward)
         .thenCompose(from ->
             FeedLog.of(exchange.apis(), feeds, topic, partitions, query.committedOnly())
@@ -155,16 +173,22 @@ public final class RecordEndpoints {
 
   /** A page that is asked for. */
   private record Page(
-      TopicImage topic, boolean isBackward, int limit, RecordFilter filter, RecordJson json) {
+      TopicImage topic,
+      List<TopicPartition> asked,
+      boolean isBackward,
+      int limit,
+      RecordFilter filter,
+      RecordJson json) {
 
+    /** Partitions without a log are left out, and keep their places for a later page. */
     HttpResponse read(List<FeedLog> logs, Map<TopicPartition, Long> from, Decoding decoding) {
       List<Scan> scans = new ArrayList<>();
-      Positions.Text end = new Positions.Text();
+      Map<TopicPartition, Long> ends = new HashMap<>();
       for (FeedLog log : logs) {
         TopicPartition partition = log.feed().partition();
         long place = Math.clamp(from.getOrDefault(partition, 0L), log.start(), log.end());
         scans.add(new Scan(partition, log, place, isBackward ? log.start() : log.end()));
-        end.add(partition, topic.id(), log.end());
+        ends.put(partition, log.end());
       }
       long all = scans.stream().mapToLong(Scan::remaining).sum();
       ObjectNode answer = Answers.object();
@@ -174,13 +198,24 @@ public final class RecordEndpoints {
               limit, (partition, record) -> json.write(partition, decoding.show(record), () -> ""))
           .forEach(record -> records.addRawValue(new RawValue(Utils.utf8(record))));
       long remaining = scans.stream().mapToLong(Scan::remaining).sum();
+      Map<TopicPartition, Long> reached =
+          scans.stream().collect(Collectors.toMap(Scan::partition, Scan::position));
       Positions.Text next = new Positions.Text();
-      scans.forEach(scan -> next.add(scan.partition(), topic.id(), scan.position()));
+      Positions.Text end = new Positions.Text();
+      for (TopicPartition each : asked) {
+        long kept = from.getOrDefault(each, 0L);
+        next.add(each, topic.id(), reached.getOrDefault(each, kept));
+        end.add(each, topic.id(), ends.getOrDefault(each, kept));
+      }
       answer
           .put("next", remaining == 0 ? null : next.toString())
           .put("end", end.toString())
           .put("searched", all - remaining)
           .put("remaining", remaining);
+      ArrayNode leftOut = answer.putArray("left_out");
+      asked.stream()
+          .filter(each -> !ends.containsKey(each))
+          .forEach(each -> leftOut.add(each.partition()));
       return Answers.json(200, answer).addHeader(RawHeader.create("Cache-Control", "no-store"));
     }
   }

@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Positions {
 
-  /** Longest text taken: some thousand partitions. */
-  private static final int LENGTH_MAX = 64 * 1024;
+  /** Longest text taken: 10,000 partitions, whatever their offsets. */
+  private static final int LENGTH_MAX = 256 * 1024;
 
   /** Of a topic's id: enough to tell it from those before it, as every event has them. */
   private static final int ID_LENGTH = 4;

@@ -47,6 +47,11 @@ public record ReadQuery(
     return new ReadQuery(partitions, position, committedOnly, new RecordFilter(exchange::queryAll));
   }
 
+  /** The same from another position. */
+  public ReadQuery at(String other) {
+    return new ReadQuery(partitions, other, committedOnly, filter);
+  }
+
   /** Whether partitions of this number are to be read. */
   public boolean reads(int partition) {
     return partitions.isEmpty() || partitions.contains(partition);

@@ -7,6 +7,7 @@ import io.milena.schema.Subjects;
 import io.milena.wire.handler.Caller;
 import java.util.Optional;
 import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
@@ -60,7 +61,10 @@ public final class SubjectRights {
             new RegistryException(
                 RegistryException.SCHEMA_NOT_FOUND, "Schema " + name + " not found"));
     if (!isVisible(caller, schema)) {
-      require(caller, AclOperation.DESCRIBE, schema.places().iterator().next().subject());
+      // Ids can be counted through, so the refusal names no topic.
+      throw new TopicAuthorizationException(
+          "%s has no right to DESCRIBE on any TOPIC that has schema %s"
+              .formatted(caller.principal(), name));
     }
     return schema;
   }
