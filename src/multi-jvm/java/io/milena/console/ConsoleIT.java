@@ -49,21 +49,24 @@ class ConsoleIT {
   @BeforeAll
   static void start() throws Exception {
     nodes.clear();
-    nodes.add(TestNode.start(directory.resolve("1"), Map.of("milena.http", "127.0.0.1:0")));
+    nodes.add(node("1", "milena.http", "127.0.0.1:0"));
     admin = nodes.getFirst().admin();
     producer = nodes.getFirst().producer(Map.of("client.id", "checkout"));
     visitor = new Visitor(directory, nodes.getFirst().http());
     for (String other : List.of("2", "3")) {
-      nodes.add(
-          TestNode.start(
-              directory.resolve(other),
-              Map.of("milena.cluster.join", nodes.getFirst().bootstrap())));
+      nodes.add(node(other, "milena.cluster.join", nodes.getFirst().bootstrap()));
     }
     Await.until(() -> admin.describeCluster().nodes().get().size() == 3, "three nodes are there");
     create("clicks");
     traffic = Executors.newSingleThreadScheduledExecutor();
     var _ =
         traffic.scheduleAtFixedRate(() -> orders("clicks", 0, 600), 0, 500, TimeUnit.MILLISECONDS);
+  }
+
+  /** One that is not fenced because the browser has the cores for a moment. */
+  private static TestNode node(String name, String setting, String value) {
+    return TestNode.start(
+        directory.resolve(name), Map.of(setting, value, "milena.cluster.silence.timeout", "5s"));
   }
 
   @AfterAll

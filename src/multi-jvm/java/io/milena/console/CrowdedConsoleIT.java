@@ -14,12 +14,14 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.TopicPartition;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The console with 10,000 topics and as many groups. */
 @Timeout(400)
+@Tag("whole-list") // With -Pconsole: making them takes a minute.
 class CrowdedConsoleIT {
 
   private static final int MANY = 10_000;
