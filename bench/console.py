@@ -1,0 +1,53 @@
+#!/usr/bin/env python3
+"""What open pages of the console cost a running node without logins: console.py URL PID [TOPICS_AND_GROUPS_TO_MAKE]"""
+import json
+import os
+import sys
+import time
+from concurrent.futures import ThreadPoolExecutor
+from urllib.request import Request, urlopen
+
+SECONDS = 20
+url, pid = sys.argv[1:3]
+
+
+def ask(path, body=None):
+    request = Request(url + path, body and json.dumps(body).encode(), {'Content-Type': 'application/json'})
+    with urlopen(request) as answer:
+        return json.load(answer)
+
+
+def cpu_seconds():
+    with open(f'/proc/{pid}/stat') as stat:
+        return sum(map(int, stat.read().rpartition(')')[2].split()[11:13])) / os.sysconf('SC_CLK_TCK')
+
+
+def make(number):
+    ask(f'{cluster}/topics', {'topic_name': f'topic-{number}'})
+    ask(f'{cluster}/consumer-groups/group-{number}/offsets:reset', {'to': 'earliest', 'topics': [f'topic-{number}']})
+
+
+def follow(view):
+    """Seconds from one line to the next."""
+    begun = time.monotonic()
+    with urlopen(f'{url}/live/{view}') as lines:
+        for count, _ in enumerate(lines):
+            if time.monotonic() - begun > SECONDS:
+                return (time.monotonic() - begun) / count
+
+
+def measure(views):
+    cpu, begun = cpu_seconds(), time.monotonic()
+    pauses = list(threads.map(follow, views))
+    if not views:
+        time.sleep(SECONDS)
+    share = (cpu_seconds() - cpu) / (time.monotonic() - begun)
+    print(f'{len(views)} pages: the node takes {share:.1%} of a core' + (f', they move every {max(pauses):.1f} s' if views else ''), flush=True)
+
+
+cluster = '/v3/clusters/' + ask('/session')['cluster_id']
+with ThreadPoolExecutor(32) as threads:
+    list(threads.map(make, range(int(sys.argv[3]) if len(sys.argv) > 3 else 0)))
+    pages = ['cluster', 'topics?sort=-size_bytes', 'groups?sort=-lag', 'findings']
+    for views in (5 * pages, 5 * pages, pages[1:2], []):  # the first turn has the code compiled
+        measure(views)
