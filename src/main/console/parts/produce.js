@@ -112,6 +112,6 @@ export function SendBack({ label, records }) {
   };
   return html`
     <${Action} label=${label} title="Send dead letters back" submit="Send back" preview=${preview} onSubmit=${submit}>
-      <p>Each goes to the end of the partition that it came from, where all readers get it again. It stays here, too.</p>
+      <p>Each goes to the end of the partition that it came from, where all readers get it again. There it is the newest record of its key. It stays here, too.</p>
     <//>`;
 }
