@@ -28,6 +28,7 @@
     <akka.persistence.tck.version>2.6.21</akka.persistence.tck.version>
     <kafka.version>4.4.0</kafka.version>
     <jose4j.version>0.9.6</jose4j.version>
+    <conscrypt.version>2.9.0</conscrypt.version>
     <kafka.streams.version>4.4.0</kafka.streams.version>
     <rocksdb.version>10.1.3</rocksdb.version>
     <jackson.version>2.20.1</jackson.version>
@@ -147,6 +148,12 @@
       <groupId>org.bitbucket.b_c</groupId>
       <artifactId>jose4j</artifactId>
       <version>${jose4j.version}</version>
+    </dependency>
+    <dependency>
+      <!-- BoringSSL, for listeners with ssl.provider=Conscrypt. -->
+      <groupId>org.conscrypt</groupId>
+      <artifactId>conscrypt-openjdk-uber</artifactId>
+      <version>${conscrypt.version}</version>
     </dependency>
     <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>

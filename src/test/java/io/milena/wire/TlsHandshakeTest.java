@@ -53,10 +53,13 @@ class TlsHandshakeTest {
     stranger = new TestCertificates(elsewhere, "authority");
   }
 
-  private static WireServer start(Map<String, String> more, Clock clock, List<String> users)
+  /** What encrypts at the listener. */
+String provider() { return "SunJSSE"; }
+
+WireServer start(Map<String, String> more, Clock clock, List<String> users)
       throws Exception {
     Map<String, String> settings = new HashMap<>(authority.of("node"));
-    settings.putAll(more);
+    settings.put("ssl.provider", provider()); settings.putAll(more);
     ScriptedHandler handler =
         ScriptedHandler.answering(
             ApiKeys.HEARTBEAT,

@@ -1,5 +1,6 @@
 package io.milena.node.settings;
 
+import io.milena.security.BoringSsl;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
@@ -72,7 +73,7 @@ public final class SecuredDefaults {
             "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
             "super.users",
             "User:" + ADMINISTRATOR)
-        .forEach(kafka::putIfAbsent);
+        .forEach(kafka::putIfAbsent); kafka.putIfAbsent("ssl.provider", BoringSsl.PROVIDER_NAME);
   }
 
   /**

@@ -1,5 +1,7 @@
 package io.milena.wire.transport;
 
+import java.security.GeneralSecurityException;
+import io.milena.security.BoringSsl;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -42,19 +44,22 @@ public final class TlsContext {
 
   private final String listenerName;
   private final boolean isBetweenNodes;
+ private final boolean isNativeWanted;
   private volatile Loaded loaded;
 
   /** What the settings came to; never changed. */
   private record Loaded(
       Map<String, Object> settings,
       SslFactory factory,
-      DefaultSslEngineFactory engines,
+      DefaultSslEngineFactory engines, Optional<NativeEngines> nativeEngines,
       KafkaPrincipalBuilder principals) {}
 
   private TlsContext(String listenerName, boolean isBetweenNodes, Map<String, String> settings) {
     this.listenerName = listenerName;
     this.isBetweenNodes = isBetweenNodes;
-    this.loaded = load(parse(settings));
+    String provider = settings.getOrDefault(prefix() + SslConfigs.SSL_PROVIDER_CONFIG, settings.get(SslConfigs.SSL_PROVIDER_CONFIG));
+this.isNativeWanted = !listenerName.isEmpty() && BoringSsl.PROVIDER_NAME.equals(provider);
+this.loaded = load(parse(settings));
   }
 
   /**
@@ -116,14 +121,17 @@ public final class TlsContext {
     return Optional.of(load(newest));
   }
 
-  private Map<String, Object> parse(Map<String, String> settings) {
+  private String prefix() { return new ListenerName(listenerName).configPrefix(); }
+
+private Map<String, Object> parse(Map<String, String> settings) {
     Map<String, Object> parsed =
         new HashMap<>(
             new AbstractConfig(BrokerSecurityConfigs.CONFIG_DEF, settings, false)
-                .valuesWithPrefixOverride(new ListenerName(listenerName).configPrefix()));
+                .valuesWithPrefixOverride(prefix()));
     // What else changes is no reason to read certificates again.
     parsed.keySet().removeIf(name -> !name.startsWith("ssl.") && !name.startsWith("principal."));
     parsed.remove(SslConfigs.SSL_ENGINE_FACTORY_CLASS_CONFIG);
+parsed.remove(SslConfigs.SSL_PROVIDER_CONFIG, BoringSsl.PROVIDER_NAME);
     // A listener may have none where the others have one.
     LOCATIONS.forEach(name -> parsed.remove(name, ""));
     return parsed;
@@ -135,18 +143,9 @@ public final class TlsContext {
       requireCertificate(settings);
     }
     SslPrincipalMapper mapper = mapper(settings);
-    try {
-      SslFactory factory = new SslFactory(ConnectionMode.SERVER, null, isBetweenNodes);
-      factory.configure(settings);
-      return new Loaded(
-          settings,
-          factory,
-          (DefaultSslEngineFactory) factory.sslEngineFactory(),
-          ChannelBuilders.createPrincipalBuilder(settings, null, mapper));
-    } catch (KafkaException refused) {
-      throw explained(refused, settings);
-    }
-  }
+    try { SslFactory factory = new SslFactory(ConnectionMode.SERVER, null, isBetweenNodes); factory.configure(settings);
+DefaultSslEngineFactory engines = (DefaultSslEngineFactory) factory.sslEngineFactory();
+return new Loaded( settings, factory, engines, isNativeWanted ? NativeEngines.of(engines, settings) : Optional.empty(), ChannelBuilders.createPrincipalBuilder(settings, null, mapper)); } catch (KafkaException | GeneralSecurityException refused) { throw explained(refused, settings); } }
 
   private static SslPrincipalMapper mapper(Map<String, Object> settings) {
     String name = BrokerSecurityConfigs.SSL_PRINCIPAL_MAPPING_RULES_CONFIG;
@@ -182,7 +181,7 @@ public final class TlsContext {
   }
 
   /** Says what is at the bottom of it, and which settings it is about. */
-  private ConfigException explained(RuntimeException failure, Map<String, Object> settings) {
+  private ConfigException explained(Exception failure, Map<String, Object> settings) {
     Throwable reason = failure;
     StringBuilder all = new StringBuilder();
     for (Throwable each = failure; each != null; each = each.getCause()) {
@@ -224,7 +223,10 @@ public final class TlsContext {
             String.valueOf(loaded.settings().get(BrokerSecurityConfigs.SSL_CLIENT_AUTH_CONFIG)));
   }
 
-  /** For a connection that a listener has accepted. */
+  /** For a connection that a listener has accepted, where BoringSSL is to encrypt it. */
+Optional<SSLEngine> acceptedNatively() { return loaded.nativeEngines().map(NativeEngines::accepted); }
+
+/** For a connection that a listener has accepted, by the JDK. */
   public SSLEngine accepted(InetAddress peer) {
     return loaded.engines().createServerSslEngine(peer.getHostAddress(), 0);
   }

@@ -1,5 +1,7 @@
 package io.milena.wire.transport;
 
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.io.EOFException;
 import java.io.IOException;
 import java.util.List;
@@ -9,12 +11,14 @@ import javax.net.ssl.SSLException;
 public final class TlsFailure {
 
   /**
-   * @param said part of what the JDK says
-   * @param meaning what is wrong with the peer, and what to do
-   */
-  private record Known(String said, String meaning) {}
+   * @param said part of what the JDK or BoringSSL says
+ * @param meaning what is wrong with the peer, and what to do
+ */ private record Known(Pattern said, String meaning) { Known(String said, String meaning) { this(Pattern.compile(said), meaning); } }
 
-  private static final String EXPIRED =
+  /** Among several lines of addresses and source files. */
+private static final Pattern CODE_OF_BORINGSSL = Pattern.compile("OPENSSL_internal:(\\w+)");
+
+private static final String EXPIRED =
       "its certificate has expired, or is not valid yet: renew it";
 
   private static final String CLOSED = "it closed the connection during the TLS handshake";
@@ -27,10 +31,10 @@ public final class TlsFailure {
   private static final List<Known> OF_CLIENTS =
       List.of(
           new Known(
-              "alert: certificate_expired",
+              "alert: certificate_expired|_ALERT_CERTIFICATE_EXPIRED",
               "it says that this node's certificate has expired: renew it"),
           new Known(
-              "alert: ",
+              "alert: |_ALERT_",
               "it does not accept this node's certificate or the versions of TLS that it speaks:"
                   + " the client needs the authority that issued the certificate (ssl.truststore.*,"
                   + " ssl.ca.location), and the certificate the name that the client connects to"),
@@ -86,9 +90,10 @@ public final class TlsFailure {
       said.append(each.getMessage()).append("; ");
     }
     return known.stream()
-        .filter(each -> said.indexOf(each.said()) >= 0)
+        .filter(each -> each.said().matcher(said).find())
         .findFirst()
-        .map(each -> each.meaning() + " [" + failure.getMessage() + "]")
-        .orElseGet(() -> "its TLS handshake failed: " + failure.getMessage());
-  }
+        .map(each -> each.meaning() + " [" + gist(failure) + "]")
+        .orElseGet(() -> "its TLS handshake failed: " + gist(failure)); }
+
+private static String gist(IOException failure) { String message = String.valueOf(failure.getMessage()); Matcher code = CODE_OF_BORINGSSL.matcher(message); return code.find() ? code.group(1) : message; }
 }

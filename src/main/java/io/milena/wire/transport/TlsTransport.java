@@ -1,5 +1,6 @@
 package io.milena.wire.transport;
 
+import java.util.Optional;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -40,13 +41,23 @@ public final class TlsTransport implements Transport {
   /** Content type, version and length. */
   private static final int RECORD_HEADER_BYTES = 5;
 
-  private static final int ALERT_RECORD = 0x15;
+  /** No version allows a longer one with the ciphers of today (RFC 8446, 5.2; RFC 5246, 6.2.3). */
+private static final int RECORD_BYTES_MAX = 16 * 1024 + 320;
+
+/** A record of a handshake that is no longer has neither a signature nor a certificate, and asks for none. */
+private static final int CHEAP_RECORD_BYTES = 80;
+
+private static final int ALERT_RECORD = 0x15;
   private static final int HANDSHAKE_RECORD = 0x16;
   private static final ByteBuffer EMPTY = ByteBuffer.allocate(0);
 
   private final SocketChannel channel;
   private final TlsContext context;
   private final SSLEngine engine;
+
+/** Whether the engine is one of {@link NativeEngines}. */
+private final boolean isNative;
+
   private final BufferPool pool;
   private final Supplier<TlsBuffers> buffers;
   private final ByteBuffer[] one = new ByteBuffer[1];
@@ -61,7 +72,13 @@ public final class TlsTransport implements Transport {
   /** What is encrypted and not sent, from position to limit. */
   private @Nullable PooledBuffer unsent;
 
-  /** Whether any TLS has ever come. */
+  /** A record of the handshake for {@link #compute}: BoringSSL has no tasks, and computes as it reads. */
+private @Nullable ByteBuffer toCompute;
+
+/** What it had against that record. */
+private @Nullable SSLException objection;
+
+/** Whether any TLS has ever come. */
   private boolean isBegun;
 
   /** Whether the peer has said that it sends no more. */
@@ -70,14 +87,13 @@ public final class TlsTransport implements Transport {
   private TlsTransport(
       SocketChannel channel,
       TlsContext context,
-      SSLEngine engine,
-      BufferPool pool,
+      SSLEngine engine, boolean isNative, BufferPool pool,
       Supplier<TlsBuffers> buffers)
       throws SSLException {
     engine.beginHandshake();
     this.channel = channel;
     this.context = context;
-    this.engine = engine;
+    this.engine = engine; this.isNative = isNative;
     this.pool = pool;
     this.buffers = buffers;
   }
@@ -94,7 +110,7 @@ public final class TlsTransport implements Transport {
       BufferPool pool,
       Supplier<TlsBuffers> buffers)
       throws SSLException {
-    return new TlsTransport(channel, context, context.accepted(peer), pool, buffers);
+    Optional<SSLEngine> ofNative = context.acceptedNatively(); SSLEngine engine = ofNative.orElseGet(() -> context.accepted(peer)); return new TlsTransport(channel, context, engine, ofNative.isPresent(), pool, buffers);
   }
 
   /**
@@ -111,7 +127,7 @@ public final class TlsTransport implements Transport {
       Supplier<TlsBuffers> buffers)
       throws SSLException {
     SSLEngine engine = context.connecting(node.getHostString(), node.getPort());
-    return new TlsTransport(channel, context, engine, pool, buffers);
+    return new TlsTransport(channel, context, engine, false, pool, buffers);
   }
 
   /**
@@ -122,10 +138,7 @@ public final class TlsTransport implements Transport {
    */
   Awaited handshake() throws IOException {
     try {
-      while (true) {
-        if (!flush()) {
-          return Awaited.WRITE;
-        }
+      while (true) { if (objection != null) { throw objection; } if (toCompute != null) { return Awaited.TASK; } if (!flush()) { return Awaited.WRITE; }
         switch (engine.getHandshakeStatus()) {
           case NEED_WRAP -> wrapHandshake();
           case NEED_UNWRAP, NEED_UNWRAP_AGAIN -> {
@@ -136,7 +149,7 @@ public final class TlsTransport implements Transport {
           case NEED_TASK -> {
             return Awaited.TASK;
           }
-          case NOT_HANDSHAKING, FINISHED -> {
+          case NOT_HANDSHAKING, FINISHED -> { if (engine.isInboundDone()) { throw new EOFException("it closed the connection"); }
             return Awaited.NOTHING;
           }
         }
@@ -171,7 +184,7 @@ public final class TlsTransport implements Transport {
   }
 
   /** Does what the handshake awaits as {@link Awaited#TASK}: it takes long, on any thread. */
-  void compute() {
+  void compute() { ByteBuffer record = toCompute; if (record != null) { toCompute = null; try { engine.unwrap(record, EMPTY); } catch (SSLException refused) { objection = refused; } }
     for (Runnable task = engine.getDelegatedTask();
         task != null;
         task = engine.getDelegatedTask()) {
@@ -186,7 +199,7 @@ public final class TlsTransport implements Transport {
 
   /** All that is to be said now, with one write. */
   private void wrapHandshake() throws IOException {
-    ByteBuffer target = buffers.get().encrypted.clear();
+    ByteBuffer target = packets().toSend().clear();
     while (engine.getHandshakeStatus() == HandshakeStatus.NEED_WRAP
         && target.remaining() >= TlsBuffers.PACKET_BYTES_MAX) {
       if (engine.wrap(EMPTY, target).getStatus() == SSLEngineResult.Status.CLOSED) {
@@ -206,7 +219,8 @@ public final class TlsTransport implements Transport {
       throw isBegun ? new EOFException("it closed the connection") : new EOFException();
     }
     try {
-      refuseForeign(source);
+      refuseForeign(source); refuseOversized(source);
+if (isNative && isWhole(source, 0, source.limit()) && recordBytes(source, 0) > CHEAP_RECORD_BYTES) { byte[] record = new byte[recordBytes(source, 0)]; source.get(record); toCompute = ByteBuffer.wrap(record); return true; }
       SSLEngineResult result = engine.unwrap(source, EMPTY);
       if (result.getStatus() == SSLEngineResult.Status.CLOSED) {
         throw new EOFException("it closed the connection");
@@ -227,12 +241,14 @@ public final class TlsTransport implements Transport {
     }
   }
 
-  /** Tells the peer which alert ended the handshake, if the socket takes it. */
+  /** BoringSSL would wait for the end of such a record, for which there is no room. */
+private void refuseOversized(ByteBuffer source) throws SSLException { if (isNative && source.remaining() >= RECORD_HEADER_BYTES && recordBytes(source, source.position()) > RECORD_HEADER_BYTES + RECORD_BYTES_MAX) { throw new SSLException("it sent a record that is larger than TLS allows"); } }
+
+/** Tells the peer which alert ended the handshake, if the socket takes it. */
   private void sayWhy() throws IOException {
-    ByteBuffer target = buffers.get().encrypted.clear();
+    ByteBuffer target = packets().toSend().clear();
     try {
-      while (engine.getHandshakeStatus() == HandshakeStatus.NEED_WRAP
-          && engine.wrap(EMPTY, target).bytesProduced() > 0) {}
+      engine.closeOutbound(); while (engine.wrap(EMPTY, target).bytesProduced() > 0) {}
     } catch (SSLException ignored) {
       // The first one says more.
     }
@@ -264,7 +280,7 @@ public final class TlsTransport implements Transport {
     try {
       boolean isDone = false;
       while (!isDone && source.hasRemaining()) {
-        SSLEngineResult result = engine.unwrap(source, targets);
+        refuseOversized(source); SSLEngineResult result = engine.unwrap(source, targets);
         count += result.bytesProduced();
         isDone =
             switch (result.getStatus()) {
@@ -274,10 +290,8 @@ public final class TlsTransport implements Transport {
               }
               case BUFFER_UNDERFLOW -> true;
               case BUFFER_OVERFLOW -> {
-                if (count == 0) {
-                  decryptAside(source);
-                  count = takeDecrypted(targets);
-                }
+                // BoringSSL takes the record all the same, and keeps what found no room.
+if (count == 0 || result.bytesConsumed() > 0) { decryptAside(source); count += takeDecrypted(targets); }
                 yield true;
               }
               case CLOSED -> {
@@ -307,11 +321,7 @@ public final class TlsTransport implements Transport {
     }
     long count = 0;
     for (ByteBuffer target : targets) {
-      int part = Math.min(target.remaining(), aside.bytes.remaining());
-      target.put(target.position(), aside.bytes, aside.bytes.position(), part);
-      target.position(target.position() + part);
-      aside.bytes.position(aside.bytes.position() + part);
-      count += part;
+      count += move(aside.bytes, target);
     }
     if (!aside.bytes.hasRemaining()) {
       decrypted = null;
@@ -338,7 +348,7 @@ public final class TlsTransport implements Transport {
    * @param roomBytes what can be taken of it once it is decrypted
    */
   private @Nullable ByteBuffer receive(long roomBytes) throws IOException {
-    ByteBuffer source = buffers.get().received.clear();
+    ByteBuffer source = packets().received().clear();
     PooledBuffer kept = received;
     if (kept != null) {
       source.put(kept.bytes);
@@ -366,8 +376,12 @@ public final class TlsTransport implements Transport {
 
   private static boolean isWhole(ByteBuffer bytes, int from, int to) {
     return to - from >= RECORD_HEADER_BYTES
-        && to - from - RECORD_HEADER_BYTES >= Short.toUnsignedInt(bytes.getShort(from + 3));
-  }
+        && to - from >= recordBytes(bytes, from); }
+
+/** Of the record that begins there, with its header. */
+private static int recordBytes(ByteBuffer bytes, int from) { return RECORD_HEADER_BYTES + Short.toUnsignedInt(bytes.getShort(from + 3)); }
+
+private TlsBuffers.Packets packets() { return isNative ? buffers.get().direct() : buffers.get().onHeap(); }
 
   @Override
   public boolean hasPendingReads() {
@@ -392,13 +406,9 @@ public final class TlsTransport implements Transport {
     long count = 0;
     boolean hasMore = hasRemaining(sources, offset, length);
     while (hasMore && flush()) {
-      ByteBuffer target = buffers.get().encrypted.clear();
+      ByteBuffer target = packets().toSend().clear();
       while (hasMore && target.remaining() >= TlsBuffers.PACKET_BYTES_MAX) {
-        SSLEngineResult result = engine.wrap(sources, offset, length, target);
-        if (result.getStatus() != SSLEngineResult.Status.OK) {
-          throw new SSLException("the connection takes no more: " + result.getStatus());
-        }
-        count += result.bytesConsumed();
+        count += isNative && length > 1 ? wrapGathered(sources, offset, length, target) : consumed(engine.wrap(sources, offset, length, target));
         hasMore = hasRemaining(sources, offset, length);
       }
       send(target.flip());
@@ -406,13 +416,27 @@ public final class TlsTransport implements Transport {
     return count;
   }
 
-  /** Reads the file piece by piece, and encrypts each in place of copying it elsewhere first. */
+  /** One record of several parts, for which Conscrypt would keep a buffer with each connection. */
+private int wrapGathered(ByteBuffer[] sources, int offset, int length, ByteBuffer target) throws SSLException {
+ByteBuffer record = buffers.get().plain.clear().limit(TlsBuffers.RECORD_BYTES);
+for (int i = offset; i < offset + length && record.hasRemaining(); i++) { move(sources[i], record); }
+int count = consumed(engine.wrap(record.flip(), target));
+if (record.hasRemaining()) { throw new SSLException("only part of a record was encrypted"); }
+return count; }
+
+private static int consumed(SSLEngineResult wrapped) throws SSLException { if (wrapped.getStatus() != SSLEngineResult.Status.OK) { throw new SSLException("the connection takes no more: " + wrapped.getStatus()); } return wrapped.bytesConsumed(); }
+
+/** As many bytes as there are, and have room; their number. */
+private static int move(ByteBuffer source, ByteBuffer target) { int count = Math.min(target.remaining(), source.remaining());
+target.put(target.position(), source, source.position(), count); target.position(target.position() + count); source.position(source.position() + count); return count; }
+
+/** Reads the file piece by piece, and encrypts each in place of copying it elsewhere first. */
   @Override
   public long transferFrom(FileChannel file, long positionBytes, long countBytes)
       throws IOException {
     long count = 0;
     while (count < countBytes && flush()) {
-      ByteBuffer piece = buffers.get().ofFile.clear();
+      ByteBuffer piece = buffers.get().plain.clear();
       piece.limit((int) Math.min(piece.capacity(), countBytes - count));
       if (file.read(piece, positionBytes + count) <= 0) {
         break;
@@ -460,7 +484,7 @@ public final class TlsTransport implements Transport {
   public void endOutput() throws IOException {
     engine.closeOutbound();
     if (isBegun && unsent == null) {
-      ByteBuffer target = buffers.get().encrypted.clear();
+      ByteBuffer target = packets().toSend().clear();
       engine.wrap(EMPTY, target);
       channel.write(target.flip());
     }
@@ -473,9 +497,10 @@ public final class TlsTransport implements Transport {
     } finally {
       received = release(received);
       decrypted = release(decrypted);
-      unsent = release(unsent);
-    }
-  }
+      unsent = release(unsent); if (isNative) { freeEngine(); } } }
+
+/** Now, and not when the collector comes by: it does so once it has nothing left to say or to hear. */
+private void freeEngine() throws SSLException { engine.wrap(EMPTY, packets().toSend().clear()); engine.closeInbound(); }
 
   private static @Nullable PooledBuffer release(@Nullable PooledBuffer buffer) {
     if (buffer != null) {

@@ -1,5 +1,8 @@
 package io.milena.wire.transport;
 
+import org.junit.jupiter.params.ParameterizedTest;
+import io.milena.security.BoringSsl;
+import org.junit.jupiter.params.provider.CsvSource;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -62,7 +65,20 @@ class TlsContextTest {
         .contains("ssl.truststore.* must have the authority");
   }
 
-  private static String refusal(Map<String, String> good, String name, String value) {
+  @ParameterizedTest @CsvSource(delimiter = '|', textBlock = """
+          ssl.client.auth                | none                                                           | true
+          ssl.enabled.protocols          | TLSv1.3                                                        | true
+          listener.name.out.ssl.provider | SunJSSE                                                        | false
+          ssl.client.auth                | requested                                                      | false
+          ssl.client.auth                | required                                                       | false
+          ssl.cipher.suites              | TLS_AES_256_GCM_SHA384,TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256 | false
+          """)
+void boringSslEncryptsOnlyWhereItKeepsToTheSettings(String name, String value, boolean isNative) throws Exception {
+Map<String, String> settings = new HashMap<>(authority.of("node")); settings.put("ssl.provider", BoringSsl.PROVIDER_NAME); settings.put(name, value);
+
+assertThat(TlsContext.ofListener("OUT", settings, false).acceptedNatively().isPresent()).isEqualTo(isNative); }
+
+private static String refusal(Map<String, String> good, String name, String value) {
     Map<String, String> settings = new HashMap<>(good);
     settings.put(name, value);
     try {
