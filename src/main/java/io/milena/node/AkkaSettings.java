@@ -7,11 +7,11 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.milena.cluster.AkkaHost;
 import io.milena.cluster.MemberIdentity;
-import io.milena.node.certificates.NodeCertificates;
 import io.milena.node.disks.DataDirectory;
 import io.milena.node.settings.LibraryDefaults;
 import io.milena.node.settings.NodeConfig;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 
 /** Akka's configuration of one node: what is in the files, and what only the running node knows. */
@@ -28,7 +28,7 @@ final class AkkaSettings {
     if (!config.isSecured()) {
       return ActorSystemSetup.create(bootstrap);
     }
-    RemotingTls tls = new RemotingTls(new NodeCertificates(config.dataDirectory()));
+    RemotingTls tls = new RemotingTls(Objects.requireNonNull(config.security().ofNodes()));
     return ActorSystemSetup.create(bootstrap, SSLEngineProviderSetup.create(_ -> tls));
   }
 

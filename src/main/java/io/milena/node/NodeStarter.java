@@ -202,8 +202,7 @@ final class NodeStarter {
    */
   static Node.Parts start(NodeConfig config, DataDirectory data) {
     Belonging belonging = Belonging.of(config, data);
-    Securing.prepare(
-        config, belonging.clusterId().toString(), belonging.secret(), !belonging.hasOthers());
+    Securing.prepare(config, belonging.clusterId().toString(), !belonging.hasOthers());
     while (true) {
       try {
         return new NodeStarter(config, data, belonging).start();
@@ -297,7 +296,10 @@ final class NodeStarter {
         PrivateClient.ofNode(config.security().betweenNodes(), belonging.secret());
     TokenHandlers.Settings tokens =
         AuthorizerSettings.tokens(
-            fixedValues, config.isSecured() ? belonging.secret().derive("delegation tokens") : "");
+            fixedValues,
+            config.isSecured()
+                ? new NodeCertificates(config.dataDirectory()).derive("delegation tokens")
+                : "");
     Duration cutOffTime = MetadataSettings.cutOffTime(config);
     LeaderLookup lookup =
         new LeaderLookup(nodeId, metadata, replicas, () -> member.isCutOffFor(cutOffTime));
@@ -377,7 +379,7 @@ final class NodeStarter {
             fixedValues,
             apis,
             apisOfNodes,
-            new Guard(authorizer, belonging.secret(), quotas),
+            new Guard(authorizer, belonging.secret(), config.security().ofNodes(), quotas),
             credentials,
             clock);
     KafkaServer server = kafka.server();
@@ -411,7 +413,7 @@ final class NodeStarter {
             KafkaListeners.endpoints(kafka.settings(), config.cluster().address().host()),
             clusterAddress(system),
             directories.mayHaveLostRecords());
-        registration.addUsers(() -> FirstUsers.of(config, belonging.secret()));
+        registration.addUsers(() -> FirstUsers.of(config));
       }
       AtomicBoolean ready = new AtomicBoolean();
       if (config.http().port() >= 0) {

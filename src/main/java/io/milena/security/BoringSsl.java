@@ -1,16 +1,18 @@
 package io.milena.security;
 
 import java.nio.ByteBuffer;
-import org.slf4j.LoggerFactory;
-import java.util.Optional;
 import java.security.Provider;
+import java.util.Optional;
 import org.conscrypt.AllocatedBuffer;
 import org.conscrypt.BufferAllocator;
 import org.conscrypt.Conscrypt;
 import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Google's native cryptography, by its binding Conscrypt. A TLS handshake costs a sixth of the JDK's, and nothing waits for a compiler. It is not installed among the JDK's providers: only who asks here uses it.
+ * Google's native cryptography, by its binding Conscrypt. A TLS handshake costs a sixth of the
+ * JDK's, and nothing waits for a compiler. It is not installed among the JDK's providers: only who
+ * asks here uses it.
  */
 public final class BoringSsl {
   /** What {@code ssl.provider} calls it. */
@@ -22,7 +24,9 @@ public final class BoringSsl {
   private BoringSsl() {}
 
   /** Empty where the library does not run, which the log says once. The first call loads it. */
-  public static Optional<Provider> provider() { return PROVIDER; }
+  public static Optional<Provider> provider() {
+    return PROVIDER;
+  }
 
   private static Optional<Provider> load() {
     try {
@@ -30,19 +34,32 @@ public final class BoringSsl {
       Conscrypt.setDefaultBufferAllocator(new BufferOfThread());
       return Optional.of(provider);
     } catch (LinkageError unavailable) {
-      LOG.warn("the JDK encrypts in place of BoringSSL, which takes more CPU: {}. If programs may not run from {}, name another directory by MILENA_OPTS=-Dorg.conscrypt.native.workdir=DIR", unavailable.getMessage(), System.getProperty("java.io.tmpdir"));
+      LOG.warn(
+          "the JDK encrypts in place of BoringSSL, which takes more CPU: {}. If programs may not"
+              + " run from {}, name another directory by"
+              + " MILENA_OPTS=-Dorg.conscrypt.native.workdir=DIR",
+          unavailable.getMessage(),
+          System.getProperty("java.io.tmpdir"));
       return Optional.empty();
     }
   }
 
-  /** For bytes on their way from or to the heap; else each connection would keep 16 KiB for that. */
+  /**
+   * For bytes on their way from or to the heap; else each connection would keep 16 KiB for that.
+   */
   private static final class BufferOfThread extends BufferAllocator {
-    private final ThreadLocal<ByteBuffer> buffer = ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(Conscrypt.maxEncryptedPacketLength()));
+    private final ThreadLocal<ByteBuffer> buffer =
+        ThreadLocal.withInitial(
+            () -> ByteBuffer.allocateDirect(Conscrypt.maxEncryptedPacketLength()));
 
     @Override
-    public AllocatedBuffer allocateDirectBuffer(int capacity) { return AllocatedBuffer.wrap(buffer.get().clear()); }
+    public AllocatedBuffer allocateDirectBuffer(int capacity) {
+      return AllocatedBuffer.wrap(buffer.get().clear());
+    }
 
     @Override
-    public AllocatedBuffer allocateHeapBuffer(int capacity) { return AllocatedBuffer.wrap(ByteBuffer.allocate(capacity)); }
+    public AllocatedBuffer allocateHeapBuffer(int capacity) {
+      return AllocatedBuffer.wrap(ByteBuffer.allocate(capacity));
+    }
   }
 }

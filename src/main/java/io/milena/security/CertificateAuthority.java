@@ -9,8 +9,10 @@ import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import java.security.MessageDigest;
 import java.security.PrivateKey;
+import java.security.Provider;
 import java.security.PublicKey;
 import java.security.SecureRandom;
+import java.security.Security;
 import java.security.Signature;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
@@ -137,9 +139,14 @@ public record CertificateAuthority(X509Certificate certificate, PrivateKey key) 
     return new Identity(keys.getPrivate(), List.of(issued, certificate));
   }
 
+  /** The JDK computes tables before its first key, for a tenth of a node's start. */
+  private static Provider provider() {
+    return BoringSsl.provider().orElseGet(() -> Security.getProvider("SunEC"));
+  }
+
   private static KeyPair newKeys() {
     try {
-      KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
+      KeyPairGenerator generator = KeyPairGenerator.getInstance("EC", provider());
       generator.initialize(new ECGenParameterSpec("secp256r1"));
       return generator.generateKeyPair();
     } catch (GeneralSecurityException impossible) {
@@ -168,7 +175,7 @@ public record CertificateAuthority(X509Certificate certificate, PrivateKey key) 
             subjectsKey.getEncoded(),
             Der.value(TAG_0 + CONSTRUCTED + 3, extensions));
     try {
-      Signature signature = Signature.getInstance("SHA256withECDSA");
+      Signature signature = Signature.getInstance("SHA256withECDSA", provider());
       signature.initSign(issuersKey);
       signature.update(toSign);
       byte[] signed =

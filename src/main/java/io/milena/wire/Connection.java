@@ -23,6 +23,7 @@ import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.channels.SelectionKey;
 import java.util.ArrayDeque;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.apache.kafka.common.acl.AclOperation;
@@ -161,6 +162,7 @@ final class Connection {
   /** Has the peer begin with a TLS handshake, by which it may also say who it is. */
   void handshake(TlsTransport tls) {
     handshaking = true;
+    Optional.ofNullable(loop.guard.nodes()).ifPresent(tls::expectNodes);
     TimerTask tooLate =
         loop.schedule(
             HANDSHAKE_MS_MAX,
@@ -381,6 +383,12 @@ final class Connection {
     short version = frame.getShort();
     int correlationId = frame.getInt();
     if (key == PrivateApi.NODE_PROOF) {
+      if (loop.guard.nodes() != null
+          && !(transport instanceof TlsTransport tls && tls.isWithNode())) {
+        throw new MalformedFrameException(
+            "it says that it is a node of this cluster, and has shown no certificate of the"
+                + " cluster's authority. Was it started without --secure?");
+      }
       servesNode(NodeProof.read(version, frame, loop.guard.secret()));
       return;
     }

@@ -8,7 +8,9 @@ import io.milena.ClientAccess;
 import io.milena.node.settings.HostPort;
 import io.milena.node.settings.SecuredDefaults;
 import io.milena.node.settings.StartupException;
+import io.milena.security.CertificateAuthority;
 import io.milena.security.ClusterSecret;
+import io.milena.security.Pem;
 import io.milena.wire.PeerSecurity;
 import io.milena.wire.PrivateClient;
 import io.milena.wire.TlsFuzzer;
@@ -26,6 +28,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
@@ -182,6 +185,44 @@ class SecuredNodesTest {
           .isInstanceOf(IOException.class)
           .hasMessageContaining("certificate_required");
     }
+  }
+
+  /** As who has asked a cluster for its secret while it was open. */
+  @Test
+  void theSecretMakesNoNodeWithoutACertificateOfTheCluster() throws Exception {
+    ClusterSecret secret;
+    try (Admin admin = access.admin()) {
+      secret =
+          new ClusterSecret(
+              Files.readString(directory.resolve("data1/metadata/cluster.secret")).strip(),
+              Uuid.fromString(admin.describeCluster().clusterId().get(30, TimeUnit.SECONDS)));
+    }
+    Path authority = directory.resolve("data2/security/ca.pem");
+    Duration day = Duration.ofDays(1);
+    CertificateAuthority.Identity forged =
+        CertificateAuthority.create(
+                Pem.certificates(Files.readString(authority))
+                    .getFirst()
+                    .getSubjectX500Principal()
+                    .getName()
+                    .substring("CN=".length()),
+                Instant.now(),
+                day)
+            .issue("Milena node", List.of("127.0.0.1"), Instant.now(), day);
+    Path forgery =
+        Files.writeString(
+            directory.resolve("forged.pem"), Pem.of(forged.key()) + Pem.of(forged.chain()));
+
+    for (TlsContext tls :
+        List.of(TlsContext.ofClient(access.settings()), TlsContext.ofNodes(forgery, authority))) {
+      assertThatThrownBy(() ->
+              ask(PrivateClient.ofNode(new PeerSecurity(tls), secret), PrivateApi.CLUSTER_INFO))
+          .isInstanceOf(IOException.class);
+    }
+    refuseLogin(
+        access.as(SecuredDefaults.ADMINISTRATOR, secret.derive("administrator")).settings());
+    TlsContext genuine = TlsContext.ofNodes(authority.resolveSibling("node.pem"), authority);
+    ask(PrivateClient.ofNode(new PeerSecurity(genuine), secret), PrivateApi.CLUSTER_INFO);
   }
 
   private static int remotingPort() {

@@ -1,20 +1,42 @@
 package io.milena.wire;
 
 import io.milena.common.Clock;
-import org.junit.jupiter.api.io.TempDir;
 import io.milena.wire.handler.ApiHandler;
-import org.junit.jupiter.api.parallel.Isolated;
-import java.util.Map;
-import java.util.HashMap;
 import io.milena.wire.transport.TlsContext;
-import org.junit.jupiter.api.BeforeAll;
 import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
+
 /** What {@link FramingTest} says, over encrypted connections. */
-@Isolated class TlsFramingTest extends FramingTest { private static Map<String, String> ofListener; private static TlsContext ofClients;
+@Isolated
+class TlsFramingTest extends FramingTest {
+  private static Map<String, String> ofListener;
+  private static TlsContext ofClients;
 
-@BeforeAll static void issue(@TempDir Path directory) throws Exception { TestCertificates authority = new TestCertificates(directory, "authority"); ofListener = authority.of("node"); ofClients = TlsContext.ofClient(authority.trusting()); }
+  @BeforeAll
+  static void issue(@TempDir Path directory) throws Exception {
+    TestCertificates authority = new TestCertificates(directory, "authority");
+    ofListener = authority.of("node");
+    ofClients = TlsContext.ofClient(authority.trusting());
+  }
 
-/** What encrypts at the listener. */
-String provider() { return "SunJSSE"; }
+  /** What encrypts at the listener. */
+  String provider() {
+    return "SunJSSE";
+  }
 
-@Override WireServer start(WireConfig config, Clock clock, ApiHandler... handlers) throws Exception { Map<String, String> settings = new HashMap<>(ofListener); settings.put("ssl.provider", provider()); return WireServer.start( new ListenerSecurity(TlsContext.ofListener("LISTENER", settings, false)), new PeerSecurity(ofClients), config, clock, handlers); } }
+  @Override
+  WireServer start(WireConfig config, Clock clock, ApiHandler... handlers) throws Exception {
+    Map<String, String> settings = new HashMap<>(ofListener);
+    settings.put("ssl.provider", provider());
+    return WireServer.start(
+        new ListenerSecurity(TlsContext.ofListener("LISTENER", settings, false)),
+        new PeerSecurity(ofClients),
+        config,
+        clock,
+        handlers);
+  }
+}

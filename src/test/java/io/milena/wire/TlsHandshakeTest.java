@@ -54,12 +54,14 @@ class TlsHandshakeTest {
   }
 
   /** What encrypts at the listener. */
-String provider() { return "SunJSSE"; }
+  String provider() {
+    return "SunJSSE";
+  }
 
-WireServer start(Map<String, String> more, Clock clock, List<String> users)
-      throws Exception {
+  WireServer start(Map<String, String> more, Clock clock, List<String> users) throws Exception {
     Map<String, String> settings = new HashMap<>(authority.of("node"));
-    settings.put("ssl.provider", provider()); settings.putAll(more);
+    settings.put("ssl.provider", provider());
+    settings.putAll(more);
     ScriptedHandler handler =
         ScriptedHandler.answering(
             ApiKeys.HEARTBEAT,

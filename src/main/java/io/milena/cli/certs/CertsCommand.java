@@ -51,7 +51,7 @@ public final class CertsCommand implements Callable<Integer> {
       for (NodeCertificates each : nodes.certificates()) {
         CertificateAuthority authority = each.authority();
         for (String name :
-            List.of(NodeCertificates.AUTHORITY, NodeCertificates.NODE, SecuredDefaults.LISTENER)) {
+            List.of(SecuredDefaults.AUTHORITY, SecuredDefaults.NODE, SecuredDefaults.LISTENER)) {
           X509Certificate certificate = each.certificates(name).getFirst();
           Instant expires = certificate.getNotAfter().toInstant();
           boolean isRenewed = NodeCertificates.isRenewed(certificate, authority);

@@ -15,8 +15,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
-import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -33,7 +31,7 @@ import picocli.CommandLine.Option;
     sortOptions = false,
     description = {
       "Show clients a certificate of your own, and trust the authority that issued it.",
-      "Nodes are clients of each other: first have all of them trust the authority (--authority"
+      "Commands speak to every node: first have all machines trust the authority (--authority"
           + " alone), then give each its certificate. You renew it, by this command. To go back,"
           + " remove DIR/security/"
           + SecuredDefaults.LISTENER
@@ -45,9 +43,6 @@ import picocli.CommandLine.Option;
       "  bin/milena certs use --key broker.key --certificate broker.pem"
     })
 final class UseCommand implements Callable<Integer> {
-
-  /** Nodes look at their files every ten seconds. */
-  private static final Duration TAKEN_OVER_AFTER = Duration.ofSeconds(12);
 
   @Option(
       names = "--authority",
@@ -89,7 +84,7 @@ final class UseCommand implements Callable<Integer> {
           String ownKey = Files.readString(key);
           String chain = Files.readString(certificate);
           check(each, ownKey, chain);
-          awaitTrust(each.file(TRUSTED));
+
           each.show(ownKey, chain);
           output.remark("clients are shown " + certificate + ", within seconds where a node runs");
         }
@@ -98,20 +93,6 @@ final class UseCommand implements Callable<Integer> {
       throw Failures.failed("use the certificate", failure);
     }
     return ExitCode.OK;
-  }
-
-  /** A node that runs takes a certificate only of an authority that it trusts already. */
-  private void awaitTrust(Path trusted) throws IOException {
-    Instant taken = Files.getLastModifiedTime(trusted).toInstant().plus(TAKEN_OVER_AFTER);
-    Duration left = Duration.between(Instant.now(), taken);
-    if (left.isPositive()) {
-      output.remark("waiting for %d s, until nodes trust it".formatted(left.toSeconds() + 1));
-      try {
-        Thread.sleep(left);
-      } catch (InterruptedException interrupted) {
-        throw new CliException(ExitCode.FAILURE, "interrupted", interrupted);
-      }
-    }
   }
 
   private static List<X509Certificate> authorities(Path file) throws IOException {
@@ -127,7 +108,7 @@ final class UseCommand implements Callable<Integer> {
     }
   }
 
-  /** Clients, and other nodes, refuse a certificate that is not for the host they connect to. */
+  /** Clients refuse a certificate that is not for the host they connect to. */
   private static void checkNames(NodeCertificates node, Path file) throws IOException {
     List<String> missing = node.advertisedWithout(authorities(file).getFirst());
     if (!missing.isEmpty()) {
@@ -137,7 +118,7 @@ final class UseCommand implements Callable<Integer> {
     }
   }
 
-  /** As a node would refuse it, but while its owner is there to read why. */
+  /** As commands would refuse it, but while its owner is there to read why. */
   private static void check(NodeCertificates node, String key, String chain) throws IOException {
     try {
       var _ =
@@ -158,7 +139,7 @@ final class UseCommand implements Callable<Integer> {
     } catch (ConfigException refused) {
       throw new CliException(
           ExitCode.USAGE,
-          "%s. --authority names one that nodes are to trust".formatted(refused.getMessage()),
+          "%s. --authority names one that is to be trusted".formatted(refused.getMessage()),
           refused);
     }
   }

@@ -2,7 +2,6 @@ package io.milena.node.certificates;
 
 import io.milena.node.disks.WholeFile;
 import io.milena.node.settings.SecuredDefaults;
-import io.milena.security.ClusterSecret;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -64,11 +63,11 @@ public final class ClientProperties {
    * The administrator's password as the cluster begins. Each node can tell it: so the file is
    * written on every machine, and no password goes from one to another.
    */
-  public static String password(ClusterSecret secret) {
-    return secret.derive("administrator");
+  public static String password(Path dataDirectory) {
+    return new NodeCertificates(dataDirectory).derive("administrator");
   }
 
-  static void write(Path dataDirectory, ClusterSecret secret) throws IOException {
+  static void write(Path dataDirectory) throws IOException {
     Path file = dataDirectory.resolve(NAME);
     if (Files.exists(file)) {
       return;
@@ -85,7 +84,7 @@ public final class ClientProperties {
         """
             .formatted(
                 SecuredDefaults.ADMINISTRATOR,
-                password(secret),
+                password(dataDirectory),
                 SecuredDefaults.directory(dataDirectory)
                     .resolve(SecuredDefaults.TRUSTED)
                     .toString()

@@ -1,10 +1,14 @@
 package io.milena.node.certificates;
 
+import static io.milena.node.settings.SecuredDefaults.AUTHORITY;
+import static io.milena.node.settings.SecuredDefaults.NODE;
+
 import io.milena.cluster.ClusterInfo;
 import io.milena.node.disks.WholeFile;
 import io.milena.node.settings.SecuredDefaults;
 import io.milena.security.CertificateAuthority;
 import io.milena.security.CertificateAuthority.Identity;
+import io.milena.security.ClusterSecret;
 import io.milena.security.Pem;
 import io.milena.wire.handler.nodes.Admission;
 import java.io.IOException;
@@ -24,6 +28,7 @@ import java.util.NoSuchElementException;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import org.apache.kafka.common.Uuid;
 
 /**
  * The keys and certificates of a node in a secured cluster. A running node takes over what changes
@@ -31,20 +36,14 @@ import java.util.TreeSet;
  *
  * <pre>
  * DIR/security/ca.key        the authority's key: every node has it, to renew its own certificates and let others join
- * DIR/security/ca.pem        the cluster's authority, whom nodes trust where they speak by Akka's remoting
- * DIR/security/node.pem      what this node shows there: its key, its certificate, the authority's
+ * DIR/security/ca.pem        the cluster's authority, whom nodes trust among themselves
+ * DIR/security/node.pem      what this node shows them: its key, its certificate, the authority's
  * DIR/security/listener.pem  what it shows to clients, in the same order; may be of another authority
- * DIR/security/trusted.pem   whom clients must trust for that, and the other nodes; not secret
+ * DIR/security/trusted.pem   whom clients must trust for that; not secret
  * DIR/security/advertised    the hosts at which clients are told to reach the node, one a line
  * </pre>
  */
 public final class NodeCertificates {
-
-  /** What nodes show each other by Akka's remoting. */
-  public static final String NODE = "node.pem";
-
-  /** Whom they trust there. */
-  public static final String AUTHORITY = "ca.pem";
 
   private static final String ADVERTISED = "advertised";
 
@@ -75,6 +74,18 @@ public final class NodeCertificates {
   /** The cluster's authority. */
   public CertificateAuthority authority() throws IOException {
     return authority(Files.readString(file(AUTHORITY)) + Files.readString(file(AUTHORITY_KEY)));
+  }
+
+  /**
+   * A secret for one purpose that every node can tell, and nobody else. The cluster's own secret
+   * would not do: if the cluster began open, it was told to whoever asked.
+   */
+  public String derive(String purpose) {
+    try {
+      return new ClusterSecret(Pem.of(authority().key()), Uuid.ZERO_UUID).derive(purpose);
+    } catch (IOException failure) {
+      throw new UncheckedIOException(failure);
+    }
   }
 
   private CertificateAuthority authority(String text) throws IOException {
@@ -203,7 +214,7 @@ public final class NodeCertificates {
     WholeFile.writeForOwner(file(SecuredDefaults.LISTENER), key.strip() + "\n" + chain);
   }
 
-  /** Has this node, and clients on this machine, trust other authorities at listeners, too. */
+  /** Has clients on this machine trust other authorities at listeners, too. */
   public void trust(List<X509Certificate> authorities) throws IOException {
     Set<X509Certificate> trusted = new LinkedHashSet<>(certificates(SecuredDefaults.TRUSTED));
     trusted.addAll(authorities);
@@ -227,7 +238,7 @@ public final class NodeCertificates {
   static boolean isDue(X509Certificate certificate, Instant now) {
     Instant from = certificate.getNotBefore().toInstant();
     Duration life = Duration.between(from, certificate.getNotAfter().toInstant());
-    return now.isAfter(from.plus(life.multipliedBy(2).dividedBy(3)));
+    return now.isAfter(from.plusSeconds(life.toSeconds() * 2 / 3));
   }
 
   private static Set<String> hosts(X509Certificate certificate) throws IOException {

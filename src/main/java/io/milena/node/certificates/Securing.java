@@ -3,7 +3,6 @@ package io.milena.node.certificates;
 import io.milena.node.settings.NodeConfig;
 import io.milena.node.settings.SecuredDefaults;
 import io.milena.node.settings.StartupException;
-import io.milena.security.ClusterSecret;
 import java.io.IOException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -26,12 +25,10 @@ public final class Securing {
   /**
    * Makes what is not there yet. Where {@code milena.secure} is not set nothing happens.
    *
-   * @param secret of the cluster, which the node belongs to by now
    * @param isAlone whether the cluster has no other node: then it gets its authority here
    * @throws StartupException when the files cannot be read or written, or the authority is missing
    */
-  public static void prepare(
-      NodeConfig config, String clusterId, ClusterSecret secret, boolean isAlone) {
+  public static void prepare(NodeConfig config, String clusterId, boolean isAlone) {
     if (!config.isSecured()) {
       return;
     }
@@ -49,7 +46,7 @@ public final class Securing {
       if (renew(certificates, Names.of(config), Instant.now())) {
         config.security().load();
       }
-      ClientProperties.write(config.dataDirectory(), secret);
+      ClientProperties.write(config.dataDirectory());
     } catch (IOException failure) {
       throw new StartupException(
           "the node's certificates cannot be used: " + failure.getMessage(), failure);
@@ -69,7 +66,7 @@ public final class Securing {
   private static boolean renew(NodeCertificates certificates, Set<String> hosts, Instant now)
       throws IOException {
     List<String> made = certificates.renew(hosts, false, now);
-    if (made.contains(NodeCertificates.AUTHORITY)) {
+    if (made.contains(SecuredDefaults.AUTHORITY)) {
       LOG.warn(
           "the cluster's authority has a new certificate, as the old one expires in some years:"
               + " until then clients need {} anew",

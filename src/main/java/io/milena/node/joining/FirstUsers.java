@@ -5,7 +5,6 @@ import io.milena.node.certificates.ClientProperties;
 import io.milena.node.settings.NodeConfig;
 import io.milena.node.settings.SecuredDefaults;
 import io.milena.node.settings.StartupException;
-import io.milena.security.ClusterSecret;
 import io.milena.security.ScramPasswords;
 import java.io.IOException;
 import java.io.Reader;
@@ -35,10 +34,11 @@ public final class FirstUsers {
    *
    * @throws StartupException if the file cannot be read
    */
-  public static List<ScramChange> of(NodeConfig config, ClusterSecret secret) {
+  public static List<ScramChange> of(NodeConfig config) {
     Properties passwords = new Properties();
     if (config.isSecured()) {
-      passwords.put(SecuredDefaults.ADMINISTRATOR, ClientProperties.password(secret));
+      passwords.put(
+          SecuredDefaults.ADMINISTRATOR, ClientProperties.password(config.dataDirectory()));
     }
     if (config.akka().hasPath(SETTING)) {
       Path file = Path.of(config.akka().getString(SETTING));

@@ -74,9 +74,11 @@ public record NodeConfig(
         options.dataDirectory(),
         kafka,
         listeners,
-        isSecured && !SecuredDefaults.hasCertificates(options.dataDirectory(), listeners)
-            ? NodeSecurity.later(kafka, listeners, isHttpEncrypted)
-            : NodeSecurity.of(kafka, listeners, isHttpEncrypted),
+        NodeSecurity.of(
+            kafka,
+            listeners,
+            isHttpEncrypted,
+            isSecured ? Optional.of(options.dataDirectory()) : Optional.empty()),
         http,
         httpAddress.equals(AUTO),
         ClusterSettings.of(options, akka, listeners),

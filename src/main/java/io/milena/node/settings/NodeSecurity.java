@@ -5,9 +5,11 @@ import io.milena.wire.ListenerSecurity;
 import io.milena.wire.PeerSecurity;
 import io.milena.wire.login.Logins;
 import io.milena.wire.transport.TlsContext;
+import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
@@ -26,6 +28,11 @@ public final class NodeSecurity {
   /** By listener, of those that are encrypted. */
   private volatile Map<String, TlsContext> tls = Map.of();
 
+  private volatile @Nullable TlsContext ofNodes;
+
+  /** Where a secured node has its certificates. */
+  private final Optional<Path> directory;
+
   private final ListenerSettings listeners;
   private final boolean isHttpEncrypted;
 
@@ -38,30 +45,36 @@ public final class NodeSecurity {
   private Map<String, String> settings;
 
   private NodeSecurity(
-      ListenerSettings listeners, boolean isHttpEncrypted, Map<String, String> settings) {
+      Map<String, String> settings,
+      ListenerSettings listeners,
+      boolean isHttpEncrypted,
+      Optional<Path> directory) {
+    this.settings = settings;
     this.listeners = listeners;
     this.isHttpEncrypted = isHttpEncrypted;
-    this.settings = settings;
+    this.directory = directory;
   }
 
   /**
-   * Reads the certificates.
+   * Reads the certificates, unless a secured node is yet to make them: then {@link #load} does.
    *
    * @param kafka settings by Kafka's names
    * @param isHttpEncrypted whether the HTTP port speaks TLS
+   * @param secured the data directory, if the node is secured
    * @throws StartupException for what is wrong with them
    */
   static NodeSecurity of(
-      Map<String, String> kafka, ListenerSettings listeners, boolean isHttpEncrypted) {
-    NodeSecurity security = later(kafka, listeners, isHttpEncrypted);
-    security.load();
+      Map<String, String> kafka,
+      ListenerSettings listeners,
+      boolean isHttpEncrypted,
+      Optional<Path> secured) {
+    NodeSecurity security =
+        new NodeSecurity(
+            kafka, listeners, isHttpEncrypted, secured.map(SecuredDefaults::directory));
+    if (secured.isEmpty() || SecuredDefaults.hasCertificates(secured.get(), listeners)) {
+      security.load();
+    }
     return security;
-  }
-
-  /** The same for a node whose certificates are not made yet: {@link #load} reads them. */
-  static NodeSecurity later(
-      Map<String, String> kafka, ListenerSettings listeners, boolean isHttpEncrypted) {
-    return new NodeSecurity(listeners, isHttpEncrypted, kafka);
   }
 
   /**
@@ -80,7 +93,16 @@ public final class NodeSecurity {
       Stream.concat(encrypted, isHttpEncrypted ? Stream.of(HTTP) : Stream.empty())
           .distinct()
           .forEach(name ->
-              read.put(name, TlsContext.ofListener(name, settings, name.equals(betweenNodes))));
+              read.put(
+                  name,
+                  TlsContext.ofListener(
+                      name, settings, directory.isEmpty() && name.equals(betweenNodes))));
+      ofNodes =
+          directory
+              .map(own ->
+                  TlsContext.ofNodes(
+                      own.resolve(SecuredDefaults.NODE), own.resolve(SecuredDefaults.AUTHORITY)))
+              .orElse(null);
     } catch (ConfigException wrong) {
       throw StartupException.wrongConfiguration(String.valueOf(wrong.getMessage()), wrong);
     }
@@ -116,7 +138,13 @@ public final class NodeSecurity {
 
   /** What this node does at the listeners of other nodes. */
   public PeerSecurity betweenNodes() {
-    return new PeerSecurity(tls.get(listeners.betweenNodes().name()));
+    return new PeerSecurity(
+        directory.isPresent() ? ofNodes : tls.get(listeners.betweenNodes().name()));
+  }
+
+  /** By which the nodes of a secured cluster know each other, at every port; null in any other. */
+  public @Nullable TlsContext ofNodes() {
+    return ofNodes;
   }
 
   /** Whether there are certificates that may have to be renewed. */
@@ -142,18 +170,22 @@ public final class NodeSecurity {
 
   /** Takes over certificates whose files have changed; looks at each file. */
   public synchronized void renew() {
-    tls.forEach((listener, context) -> {
-      try {
-        if (context.renew(settings)) {
-          refused.remove(listener);
-          LOG.info("listener {} has new certificates, for connections from now on", listener);
-        }
-      } catch (ConfigException wrong) {
-        String reason = String.valueOf(wrong.getMessage());
-        if (!reason.equals(refused.put(listener, reason))) {
-          LOG.warn("listener {} goes on with the certificates it has: {}", listener, reason);
-        }
+    tls.forEach(
+        (listener, context) -> renew("listener " + listener, () -> context.renew(settings)));
+    Optional.ofNullable(ofNodes).ifPresent(context -> renew("TLS between nodes", context::renew));
+  }
+
+  private void renew(String user, BooleanSupplier renewal) {
+    try {
+      if (renewal.getAsBoolean()) {
+        refused.remove(user);
+        LOG.info("{} has new certificates, for connections from now on", user);
       }
-    });
+    } catch (ConfigException wrong) {
+      String reason = String.valueOf(wrong.getMessage());
+      if (!reason.equals(refused.put(user, reason))) {
+        LOG.warn("{} goes on with the certificates it has: {}", user, reason);
+      }
+    }
   }
 }

@@ -4,6 +4,7 @@ import io.milena.security.BoringSsl;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /**
  * What {@code milena.secure} sets of Kafka's settings, where nothing else is said: logins over TLS,
@@ -23,7 +24,13 @@ public final class SecuredDefaults {
   /** What listeners show: key and certificates. */
   public static final String LISTENER = "listener.pem";
 
-  /** Whom clients and nodes trust at listeners. */
+  /** What nodes show each other. */
+  public static final String NODE = "node.pem";
+
+  /** Whom they trust: the cluster's authority. */
+  public static final String AUTHORITY = "ca.pem";
+
+  /** Whom clients trust at listeners. */
   public static final String TRUSTED = "trusted.pem";
 
   /** Of the JDK's, those that scanners have nothing to say about: for TLS 1.3, then for 1.2. */
@@ -73,7 +80,8 @@ public final class SecuredDefaults {
             "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
             "super.users",
             "User:" + ADMINISTRATOR)
-        .forEach(kafka::putIfAbsent); kafka.putIfAbsent("ssl.provider", BoringSsl.PROVIDER_NAME);
+        .forEach(kafka::putIfAbsent);
+    kafka.putIfAbsent("ssl.provider", BoringSsl.PROVIDER_NAME);
   }
 
   /**
@@ -94,6 +102,8 @@ public final class SecuredDefaults {
                   ListenerSettings.LISTENERS,
                   dataDirectory + "/milena.conf"));
     }
-    return Files.exists(directory(dataDirectory).resolve(LISTENER));
+    return Stream.of(LISTENER, NODE, AUTHORITY)
+        .map(directory(dataDirectory)::resolve)
+        .allMatch(Files::exists);
   }
 }

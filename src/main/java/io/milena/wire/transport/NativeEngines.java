@@ -1,35 +1,42 @@
 package io.milena.wire.transport;
 
-import java.util.Map;
 import io.milena.security.BoringSsl;
-import javax.net.ssl.SSLContext;
-import org.apache.kafka.common.security.ssl.DefaultSslEngineFactory;
-import org.apache.kafka.common.config.SslConfigs;
-import javax.net.ssl.SSLEngine;
 import java.security.GeneralSecurityException;
-import java.util.List;
-import org.jspecify.annotations.Nullable;
-import java.util.Collections;
-import java.util.stream.Stream;
-import java.util.Objects;
-import java.util.Optional;
 import java.security.KeyStore;
 import java.security.cert.Certificate;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
 import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLEngine;
 import javax.net.ssl.TrustManager;
+import org.apache.kafka.common.config.SslConfigs;
 import org.apache.kafka.common.config.types.Password;
+import org.apache.kafka.common.security.ssl.DefaultSslEngineFactory;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Has {@link BoringSsl} encrypt the connections that a listener accepts, by the keys and rules that Kafka's code has read. Thread-safe.
+ * Has {@link BoringSsl} encrypt the connections that a listener accepts, by the keys and rules that
+ * Kafka's code has read. Thread-safe.
  */
 final class NativeEngines {
   private static final List<String> PROTOCOLS = List.of("TLSv1.2", "TLSv1.3");
 
   /** BoringSSL takes any of them, whatever it is told. */
-  private static final List<String> SUITES_OF_TLS_1_3 = List.of("TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256");
+  private static final List<String> SUITES_OF_TLS_1_3 =
+      List.of("TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256");
 
   /** By kind of key. Conscrypt finds a key by the suites of TLS 1.2, also for 1.3. */
-  private static final Map<String, String> SUITE_OF_KEY = Map.of("EC", "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256", "RSA", "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256");
+  private static final Map<String, String> SUITE_OF_KEY =
+      Map.of(
+          "EC",
+          "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256",
+          "RSA",
+          "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256");
 
   private final SSLContext context;
   private final String[] protocols;
@@ -39,7 +46,8 @@ final class NativeEngines {
     this.context = context;
     this.protocols = model.getEnabledProtocols();
     List<String> known = List.of(context.createSSLEngine().getSupportedCipherSuites());
-    this.suites = Stream.of(model.getEnabledCipherSuites()).filter(known::contains).toArray(String[]::new);
+    this.suites =
+        Stream.of(model.getEnabledCipherSuites()).filter(known::contains).toArray(String[]::new);
   }
 
   /**
@@ -47,29 +55,48 @@ final class NativeEngines {
    *
    * @param read what the settings came to
    */
-  static Optional<NativeEngines> of(DefaultSslEngineFactory read, Map<String, Object> settings) throws GeneralSecurityException {
+  static Optional<NativeEngines> of(DefaultSslEngineFactory read, Map<String, Object> settings)
+      throws GeneralSecurityException {
     SSLEngine model = read.createServerSslEngine("", 0);
-    if (!canStandFor(model, read.keystore()) || BoringSsl.provider().isEmpty()) { return Optional.empty(); }
-    KeyManagerFactory keys = KeyManagerFactory.getInstance(String.valueOf(settings.get(SslConfigs.SSL_KEYMANAGER_ALGORITHM_CONFIG)));
+    if (!canStandFor(model, read.keystore()) || BoringSsl.provider().isEmpty()) {
+      return Optional.empty();
+    }
+    KeyManagerFactory keys =
+        KeyManagerFactory.getInstance(
+            String.valueOf(settings.get(SslConfigs.SSL_KEYMANAGER_ALGORITHM_CONFIG)));
     keys.init(read.keystore(), keyPassword(settings));
     SSLContext context = SSLContext.getInstance("TLS", BoringSsl.provider().orElseThrow());
     context.init(keys.getKeyManagers(), new TrustManager[0], null);
     return Optional.of(new NativeEngines(context, model));
   }
 
-  private static boolean canStandFor(SSLEngine model, KeyStore keys) throws GeneralSecurityException {
-    // Conscrypt does not tell why a client's certificate is refused, and prints a stack trace for each.
-    if (model.getNeedClientAuth() || model.getWantClientAuth()) { return false; }
+  private static boolean canStandFor(SSLEngine model, KeyStore keys)
+      throws GeneralSecurityException {
+    // Conscrypt does not tell why a client's certificate is refused, and prints a stack trace for
+    // each.
+    if (model.getNeedClientAuth() || model.getWantClientAuth()) {
+      return false;
+    }
     List<String> suites = List.of(model.getEnabledCipherSuites());
     for (String alias : Collections.list(keys.aliases())) {
       Certificate[] chain = keys.getCertificateChain(alias);
-      if (chain != null && !suites.contains(SUITE_OF_KEY.getOrDefault(chain[0].getPublicKey().getAlgorithm(), ""))) { return false; }
+      if (chain != null
+          && !suites.contains(
+              SUITE_OF_KEY.getOrDefault(chain[0].getPublicKey().getAlgorithm(), ""))) {
+        return false;
+      }
     }
-    return suites.containsAll(SUITES_OF_TLS_1_3) && PROTOCOLS.containsAll(List.of(model.getEnabledProtocols()));
+    return suites.containsAll(SUITES_OF_TLS_1_3)
+        && PROTOCOLS.containsAll(List.of(model.getEnabledProtocols()));
   }
 
   private static char @Nullable [] keyPassword(Map<String, Object> settings) {
-    return Stream.of(SslConfigs.SSL_KEY_PASSWORD_CONFIG, SslConfigs.SSL_KEYSTORE_PASSWORD_CONFIG).map(settings::get).filter(Objects::nonNull).findFirst().map(password -> ((Password) password).value().toCharArray()).orElse(null);
+    return Stream.of(SslConfigs.SSL_KEY_PASSWORD_CONFIG, SslConfigs.SSL_KEYSTORE_PASSWORD_CONFIG)
+        .map(settings::get)
+        .filter(Objects::nonNull)
+        .findFirst()
+        .map(password -> ((Password) password).value().toCharArray())
+        .orElse(null);
   }
 
   /** For one connection. It holds native memory until both of its directions are closed. */

@@ -1,11 +1,10 @@
 package io.milena.wire.transport;
 
-import org.jspecify.annotations.Nullable;
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Memory that the encrypted connections of a thread share: nothing is left in it between two calls.
- *
  */
 public final class TlsBuffers {
   /**
@@ -20,25 +19,44 @@ public final class TlsBuffers {
   /** Records that are encrypted for one write, or read at once. */
   private static final int RECORDS = 8;
 
+  /** What is encrypted, in each direction. */
+  record Packets(ByteBuffer received, ByteBuffer toSend) {}
 
-/** What is encrypted, in each direction. */
-record Packets(ByteBuffer received, ByteBuffer toSend) {}
+  /** What is about to be encrypted. */
+  final ByteBuffer plain;
 
-/** What is about to be encrypted. */
-final ByteBuffer plain;
+  private final int packetsBytes;
+  private @Nullable Packets onHeap;
+  private @Nullable Packets direct;
 
-private final int packetsBytes;
-private @Nullable Packets onHeap;
-private @Nullable Packets direct;
+  public TlsBuffers() {
+    this(RECORDS);
+  }
 
-public TlsBuffers() { this(RECORDS); }
+  /**
+   * @param records that are encrypted for one write: so much a connection holds whose peer stops
+   *     reading
+   */
+  public TlsBuffers(int records) {
+    packetsBytes = records * PACKET_BYTES_MAX;
+    plain = ByteBuffer.allocateDirect(records * RECORD_BYTES);
+  }
 
-/** @param records that are encrypted for one write: so much a connection holds whose peer stops reading */
-public TlsBuffers(int records) { packetsBytes = records * PACKET_BYTES_MAX; plain = ByteBuffer.allocateDirect(records * RECORD_BYTES); }
+  /** For the JDK, whose AES works on arrays and copies anything else piece by piece. */
+  Packets onHeap() {
+    if (onHeap == null) {
+      onHeap = new Packets(ByteBuffer.allocate(packetsBytes), ByteBuffer.allocate(packetsBytes));
+    }
+    return onHeap;
+  }
 
-/** For the JDK, whose AES works on arrays and copies anything else piece by piece. */
-Packets onHeap() { if (onHeap == null) { onHeap = new Packets(ByteBuffer.allocate(packetsBytes), ByteBuffer.allocate(packetsBytes)); } return onHeap; }
-
-/** For BoringSSL, which does not reach into the heap. */
-Packets direct() { if (direct == null) { direct = new Packets(ByteBuffer.allocateDirect(packetsBytes), ByteBuffer.allocateDirect(packetsBytes)); } return direct; }
+  /** For BoringSSL, which does not reach into the heap. */
+  Packets direct() {
+    if (direct == null) {
+      direct =
+          new Packets(
+              ByteBuffer.allocateDirect(packetsBytes), ByteBuffer.allocateDirect(packetsBytes));
+    }
+    return direct;
+  }
 }

@@ -1,17 +1,20 @@
 package io.milena.wire.transport;
 
-import java.security.GeneralSecurityException;
 import io.milena.security.BoringSsl;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.GeneralSecurityException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSession;
 import javax.net.ssl.SSLSocket;
 import org.apache.kafka.common.KafkaException;
@@ -42,24 +45,44 @@ public final class TlsContext {
   /** What Kafka's code says of a certificate that this very listener does not trust. */
   private static final String OWN_CERTIFICATE_REFUSED = "can't connect to a server SSLEngine";
 
+  /**
+   * The protocol that a node offers in its hello (ALPN, RFC 7301), to be asked for its certificate
+   * at a listener that asks clients for none.
+   */
+  private static final String NODE_PROTOCOL = "milena-node";
+
+  /** The whole extension, as a host may have that name, too: type 16, three lengths, the name. */
+  private static final String NODE_OFFER = "\0\20\0\16\0\14\13" + NODE_PROTOCOL;
+
   private final String listenerName;
-  private final boolean isBetweenNodes;
- private final boolean isNativeWanted;
+  private final Role role;
+  private final boolean isNativeWanted;
   private volatile Loaded loaded;
+
+  private enum Role {
+    CLIENT,
+    LISTENER,
+    LISTENER_BETWEEN_NODES,
+    NODES
+  }
 
   /** What the settings came to; never changed. */
   private record Loaded(
       Map<String, Object> settings,
       SslFactory factory,
-      DefaultSslEngineFactory engines, Optional<NativeEngines> nativeEngines,
+      DefaultSslEngineFactory engines,
+      Optional<NativeEngines> nativeEngines,
       KafkaPrincipalBuilder principals) {}
 
-  private TlsContext(String listenerName, boolean isBetweenNodes, Map<String, String> settings) {
+  private TlsContext(String listenerName, Role role, Map<String, String> settings) {
     this.listenerName = listenerName;
-    this.isBetweenNodes = isBetweenNodes;
-    String provider = settings.getOrDefault(prefix() + SslConfigs.SSL_PROVIDER_CONFIG, settings.get(SslConfigs.SSL_PROVIDER_CONFIG));
-this.isNativeWanted = !listenerName.isEmpty() && BoringSsl.PROVIDER_NAME.equals(provider);
-this.loaded = load(parse(settings));
+    this.role = role;
+    String provider =
+        settings.getOrDefault(
+            prefix() + SslConfigs.SSL_PROVIDER_CONFIG,
+            settings.get(SslConfigs.SSL_PROVIDER_CONFIG));
+    this.isNativeWanted = role != Role.CLIENT && BoringSsl.PROVIDER_NAME.equals(provider);
+    this.loaded = load(parse(settings));
   }
 
   /**
@@ -73,7 +96,45 @@ this.loaded = load(parse(settings));
    */
   public static TlsContext ofListener(
       String listenerName, Map<String, String> settings, boolean isBetweenNodes) {
-    return new TlsContext(listenerName, isBetweenNodes, settings);
+    return new TlsContext(
+        listenerName, isBetweenNodes ? Role.LISTENER_BETWEEN_NODES : Role.LISTENER, settings);
+  }
+
+  /**
+   * For mutual TLS between the nodes of a secured cluster. Both sides show a certificate of the
+   * cluster's authority, which only nodes have: its names do not matter.
+   *
+   * @param identity this node's key and certificate, in PEM
+   * @param authority the cluster's, in PEM
+   * @throws ConfigException that says what is wrong with them
+   */
+  public static TlsContext ofNodes(Path identity, Path authority) {
+    return new TlsContext(
+        "",
+        Role.NODES,
+        Map.of(
+            "ssl.keystore.type",
+            "PEM",
+            "ssl.keystore.location",
+            identity.toString(),
+            "ssl.truststore.type",
+            "PEM",
+            "ssl.truststore.location",
+            authority.toString(),
+            "ssl.client.auth",
+            "required",
+            "ssl.endpoint.identification.algorithm",
+            "",
+            "ssl.allow.san.changes",
+            "true"));
+  }
+
+  /**
+   * Whether the first record of a connection says that a node speaks. It is searched and not
+   * parsed: who says so without being one is refused by the handshake.
+   */
+  static boolean isHelloOfNode(ByteBuffer record) {
+    return StandardCharsets.ISO_8859_1.decode(record).toString().contains(NODE_OFFER);
   }
 
   /**
@@ -82,7 +143,7 @@ this.loaded = load(parse(settings));
    * @throws ConfigException that names the setting that is wrong, and no secret
    */
   public static TlsContext ofClient(Map<String, String> settings) {
-    return new TlsContext("", false, settings);
+    return new TlsContext("", Role.CLIENT, settings);
   }
 
   /**
@@ -92,6 +153,15 @@ this.loaded = load(parse(settings));
    * @throws ConfigException that says what is wrong with them: what was there holds on
    */
   public boolean renew(Map<String, String> settings) {
+    return takeOver(parse(settings));
+  }
+
+  /** The same for files alone. */
+  public boolean renew() {
+    return takeOver(loaded.settings());
+  }
+
+  private boolean takeOver(Map<String, Object> settings) {
     Optional<Loaded> newest = renewed(settings);
     newest.ifPresent(taken -> loaded = taken);
     return newest.isPresent();
@@ -103,12 +173,11 @@ this.loaded = load(parse(settings));
    * @throws ConfigException that says what is wrong with them
    */
   public void check(Map<String, String> settings) {
-    var _ = renewed(settings);
+    var _ = renewed(parse(settings));
   }
 
-  private Optional<Loaded> renewed(Map<String, String> settings) {
+  private Optional<Loaded> renewed(Map<String, Object> newest) {
     Loaded current = loaded;
-    Map<String, Object> newest = parse(settings);
     if (!current.engines().shouldBeRebuilt(newest)) {
       return Optional.empty();
     }
@@ -121,9 +190,11 @@ this.loaded = load(parse(settings));
     return Optional.of(load(newest));
   }
 
-  private String prefix() { return new ListenerName(listenerName).configPrefix(); }
+  private String prefix() {
+    return new ListenerName(listenerName).configPrefix();
+  }
 
-private Map<String, Object> parse(Map<String, String> settings) {
+  private Map<String, Object> parse(Map<String, String> settings) {
     Map<String, Object> parsed =
         new HashMap<>(
             new AbstractConfig(BrokerSecurityConfigs.CONFIG_DEF, settings, false)
@@ -131,7 +202,7 @@ private Map<String, Object> parse(Map<String, String> settings) {
     // What else changes is no reason to read certificates again.
     parsed.keySet().removeIf(name -> !name.startsWith("ssl.") && !name.startsWith("principal."));
     parsed.remove(SslConfigs.SSL_ENGINE_FACTORY_CLASS_CONFIG);
-parsed.remove(SslConfigs.SSL_PROVIDER_CONFIG, BoringSsl.PROVIDER_NAME);
+    parsed.remove(SslConfigs.SSL_PROVIDER_CONFIG, BoringSsl.PROVIDER_NAME);
     // A listener may have none where the others have one.
     LOCATIONS.forEach(name -> parsed.remove(name, ""));
     return parsed;
@@ -139,13 +210,25 @@ parsed.remove(SslConfigs.SSL_PROVIDER_CONFIG, BoringSsl.PROVIDER_NAME);
 
   private Loaded load(Map<String, Object> settings) {
     requireFiles(settings);
-    if (!listenerName.isEmpty()) {
+    if (role != Role.CLIENT) {
       requireCertificate(settings);
     }
     SslPrincipalMapper mapper = mapper(settings);
-    try { SslFactory factory = new SslFactory(ConnectionMode.SERVER, null, isBetweenNodes); factory.configure(settings);
-DefaultSslEngineFactory engines = (DefaultSslEngineFactory) factory.sslEngineFactory();
-return new Loaded( settings, factory, engines, isNativeWanted ? NativeEngines.of(engines, settings) : Optional.empty(), ChannelBuilders.createPrincipalBuilder(settings, null, mapper)); } catch (KafkaException | GeneralSecurityException refused) { throw explained(refused, settings); } }
+    try {
+      SslFactory factory =
+          new SslFactory(ConnectionMode.SERVER, null, role == Role.LISTENER_BETWEEN_NODES);
+      factory.configure(settings);
+      DefaultSslEngineFactory engines = (DefaultSslEngineFactory) factory.sslEngineFactory();
+      return new Loaded(
+          settings,
+          factory,
+          engines,
+          isNativeWanted ? NativeEngines.of(engines, settings) : Optional.empty(),
+          ChannelBuilders.createPrincipalBuilder(settings, null, mapper));
+    } catch (KafkaException | GeneralSecurityException refused) {
+      throw explained(refused, settings);
+    }
+  }
 
   private static SslPrincipalMapper mapper(Map<String, Object> settings) {
     String name = BrokerSecurityConfigs.SSL_PRINCIPAL_MAPPING_RULES_CONFIG;
@@ -216,6 +299,11 @@ return new Loaded( settings, factory, engines, isNativeWanted ? NativeEngines.of
     return explained;
   }
 
+  /** Whether it was made by {@link #ofNodes}. */
+  public boolean isOfNodes() {
+    return role == Role.NODES;
+  }
+
   /** Whether only who shows a certificate is let in. */
   public boolean requiresCertificates() {
     return "required"
@@ -224,9 +312,11 @@ return new Loaded( settings, factory, engines, isNativeWanted ? NativeEngines.of
   }
 
   /** For a connection that a listener has accepted, where BoringSSL is to encrypt it. */
-Optional<SSLEngine> acceptedNatively() { return loaded.nativeEngines().map(NativeEngines::accepted); }
+  Optional<SSLEngine> acceptedNatively() {
+    return loaded.nativeEngines().map(NativeEngines::accepted);
+  }
 
-/** For a connection that a listener has accepted, by the JDK. */
+  /** For a connection that a listener has accepted, by the JDK. */
   public SSLEngine accepted(InetAddress peer) {
     return loaded.engines().createServerSslEngine(peer.getHostAddress(), 0);
   }
@@ -241,12 +331,20 @@ Optional<SSLEngine> acceptedNatively() { return loaded.nativeEngines().map(Nativ
     return connecting(loaded, host, port);
   }
 
-  private static SSLEngine connecting(Loaded current, String host, int port) {
+  private SSLEngine connecting(Loaded current, String host, int port) {
     Object identification =
         current.settings().get(SslConfigs.SSL_ENDPOINT_IDENTIFICATION_ALGORITHM_CONFIG);
-    return current
-        .engines()
-        .createClientSslEngine(host, port, identification == null ? "" : identification.toString());
+    SSLEngine engine =
+        current
+            .engines()
+            .createClientSslEngine(
+                host, port, identification == null ? "" : identification.toString());
+    if (isOfNodes()) {
+      SSLParameters parameters = engine.getSSLParameters();
+      parameters.setApplicationProtocols(new String[] {NODE_PROTOCOL});
+      engine.setSSLParameters(parameters);
+    }
+    return engine;
   }
 
   /** The same on a socket, which is connected; blocks. */

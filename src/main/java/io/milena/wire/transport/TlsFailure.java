@@ -1,10 +1,10 @@
 package io.milena.wire.transport;
 
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.io.EOFException;
 import java.io.IOException;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import javax.net.ssl.SSLException;
 
 /** Says why two sides did not come to terms, and what to do, where the JDK's words do not. */
@@ -12,13 +12,18 @@ public final class TlsFailure {
 
   /**
    * @param said part of what the JDK or BoringSSL says
- * @param meaning what is wrong with the peer, and what to do
- */ private record Known(Pattern said, String meaning) { Known(String said, String meaning) { this(Pattern.compile(said), meaning); } }
+   * @param meaning what is wrong with the peer, and what to do
+   */
+  private record Known(Pattern said, String meaning) {
+    Known(String said, String meaning) {
+      this(Pattern.compile(said), meaning);
+    }
+  }
 
   /** Among several lines of addresses and source files. */
-private static final Pattern CODE_OF_BORINGSSL = Pattern.compile("OPENSSL_internal:(\\w+)");
+  private static final Pattern CODE_OF_BORINGSSL = Pattern.compile("OPENSSL_internal:(\\w+)");
 
-private static final String EXPIRED =
+  private static final String EXPIRED =
       "its certificate has expired, or is not valid yet: renew it";
 
   private static final String CLOSED = "it closed the connection during the TLS handshake";
@@ -93,7 +98,12 @@ private static final String EXPIRED =
         .filter(each -> each.said().matcher(said).find())
         .findFirst()
         .map(each -> each.meaning() + " [" + gist(failure) + "]")
-        .orElseGet(() -> "its TLS handshake failed: " + gist(failure)); }
+        .orElseGet(() -> "its TLS handshake failed: " + gist(failure));
+  }
 
-private static String gist(IOException failure) { String message = String.valueOf(failure.getMessage()); Matcher code = CODE_OF_BORINGSSL.matcher(message); return code.find() ? code.group(1) : message; }
+  private static String gist(IOException failure) {
+    String message = String.valueOf(failure.getMessage());
+    Matcher code = CODE_OF_BORINGSSL.matcher(message);
+    return code.find() ? code.group(1) : message;
+  }
 }

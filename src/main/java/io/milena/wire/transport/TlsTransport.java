@@ -1,6 +1,5 @@
 package io.milena.wire.transport;
 
-import java.util.Optional;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -9,6 +8,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.SocketChannel;
+import java.util.Optional;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLEngineResult;
@@ -42,26 +42,33 @@ public final class TlsTransport implements Transport {
   private static final int RECORD_HEADER_BYTES = 5;
 
   /** No version allows a longer one with the ciphers of today (RFC 8446, 5.2; RFC 5246, 6.2.3). */
-private static final int RECORD_BYTES_MAX = 16 * 1024 + 320;
+  private static final int RECORD_BYTES_MAX = 16 * 1024 + 320;
 
-/** A record of a handshake that is no longer has neither a signature nor a certificate, and asks for none. */
-private static final int CHEAP_RECORD_BYTES = 80;
+  /**
+   * A record of a handshake that is no longer has neither a signature nor a certificate, and asks
+   * for none.
+   */
+  private static final int CHEAP_RECORD_BYTES = 80;
 
-private static final int ALERT_RECORD = 0x15;
+  private static final int ALERT_RECORD = 0x15;
   private static final int HANDSHAKE_RECORD = 0x16;
   private static final ByteBuffer EMPTY = ByteBuffer.allocate(0);
 
   private final SocketChannel channel;
-  private final TlsContext context;
-  private final SSLEngine engine;
-
-/** Whether the engine is one of {@link NativeEngines}. */
-private final boolean isNative;
 
   private final BufferPool pool;
   private final Supplier<TlsBuffers> buffers;
   private final ByteBuffer[] one = new ByteBuffer[1];
   private final ByteBuffer[] pair = new ByteBuffer[2];
+
+  private TlsContext context;
+  private SSLEngine engine;
+
+  /** Whether the engine is one of {@link NativeEngines}. */
+  private boolean isNative;
+
+  /** Takes the place of the context if the first record is a node's; null once that is known. */
+  private @Nullable TlsContext ofNodes;
 
   /** What came and is not decrypted, from position to limit. */
   private @Nullable PooledBuffer received;
@@ -72,13 +79,16 @@ private final boolean isNative;
   /** What is encrypted and not sent, from position to limit. */
   private @Nullable PooledBuffer unsent;
 
-  /** A record of the handshake for {@link #compute}: BoringSSL has no tasks, and computes as it reads. */
-private @Nullable ByteBuffer toCompute;
+  /**
+   * A record of the handshake for {@link #compute}: BoringSSL has no tasks, and computes as it
+   * reads.
+   */
+  private @Nullable ByteBuffer toCompute;
 
-/** What it had against that record. */
-private @Nullable SSLException objection;
+  /** What it had against that record. */
+  private @Nullable SSLException objection;
 
-/** Whether any TLS has ever come. */
+  /** Whether any TLS has ever come. */
   private boolean isBegun;
 
   /** Whether the peer has said that it sends no more. */
@@ -87,13 +97,16 @@ private @Nullable SSLException objection;
   private TlsTransport(
       SocketChannel channel,
       TlsContext context,
-      SSLEngine engine, boolean isNative, BufferPool pool,
+      SSLEngine engine,
+      boolean isNative,
+      BufferPool pool,
       Supplier<TlsBuffers> buffers)
       throws SSLException {
     engine.beginHandshake();
     this.channel = channel;
     this.context = context;
-    this.engine = engine; this.isNative = isNative;
+    this.engine = engine;
+    this.isNative = isNative;
     this.pool = pool;
     this.buffers = buffers;
   }
@@ -110,7 +123,9 @@ private @Nullable SSLException objection;
       BufferPool pool,
       Supplier<TlsBuffers> buffers)
       throws SSLException {
-    Optional<SSLEngine> ofNative = context.acceptedNatively(); SSLEngine engine = ofNative.orElseGet(() -> context.accepted(peer)); return new TlsTransport(channel, context, engine, ofNative.isPresent(), pool, buffers);
+    Optional<SSLEngine> ofNative = context.acceptedNatively();
+    SSLEngine engine = ofNative.orElseGet(() -> context.accepted(peer));
+    return new TlsTransport(channel, context, engine, ofNative.isPresent(), pool, buffers);
   }
 
   /**
@@ -131,6 +146,19 @@ private @Nullable SSLException objection;
   }
 
   /**
+   * Has a peer that says it is a node prove it, by {@link TlsContext#ofNodes}. Before the
+   * handshake.
+   */
+  public void expectNodes(TlsContext nodes) {
+    ofNodes = nodes;
+  }
+
+  /** Whether the peer has shown a node's certificate. After the handshake. */
+  public boolean isWithNode() {
+    return context.isOfNodes();
+  }
+
+  /**
    * Goes on with the handshake as far as it can.
    *
    * @throws SSLException when one of the two does not accept the other, who has been told
@@ -138,7 +166,16 @@ private @Nullable SSLException objection;
    */
   Awaited handshake() throws IOException {
     try {
-      while (true) { if (objection != null) { throw objection; } if (toCompute != null) { return Awaited.TASK; } if (!flush()) { return Awaited.WRITE; }
+      while (true) {
+        if (objection != null) {
+          throw objection;
+        }
+        if (toCompute != null) {
+          return Awaited.TASK;
+        }
+        if (!flush()) {
+          return Awaited.WRITE;
+        }
         switch (engine.getHandshakeStatus()) {
           case NEED_WRAP -> wrapHandshake();
           case NEED_UNWRAP, NEED_UNWRAP_AGAIN -> {
@@ -149,7 +186,10 @@ private @Nullable SSLException objection;
           case NEED_TASK -> {
             return Awaited.TASK;
           }
-          case NOT_HANDSHAKING, FINISHED -> { if (engine.isInboundDone()) { throw new EOFException("it closed the connection"); }
+          case NOT_HANDSHAKING, FINISHED -> {
+            if (engine.isInboundDone()) {
+              throw new EOFException("it closed the connection");
+            }
             return Awaited.NOTHING;
           }
         }
@@ -184,7 +224,16 @@ private @Nullable SSLException objection;
   }
 
   /** Does what the handshake awaits as {@link Awaited#TASK}: it takes long, on any thread. */
-  void compute() { ByteBuffer record = toCompute; if (record != null) { toCompute = null; try { engine.unwrap(record, EMPTY); } catch (SSLException refused) { objection = refused; } }
+  void compute() {
+    ByteBuffer record = toCompute;
+    if (record != null) {
+      toCompute = null;
+      try {
+        engine.unwrap(record, EMPTY);
+      } catch (SSLException refused) {
+        objection = refused;
+      }
+    }
     for (Runnable task = engine.getDelegatedTask();
         task != null;
         task = engine.getDelegatedTask()) {
@@ -219,8 +268,17 @@ private @Nullable SSLException objection;
       throw isBegun ? new EOFException("it closed the connection") : new EOFException();
     }
     try {
-      refuseForeign(source); refuseOversized(source);
-if (isNative && isWhole(source, 0, source.limit()) && recordBytes(source, 0) > CHEAP_RECORD_BYTES) { byte[] record = new byte[recordBytes(source, 0)]; source.get(record); toCompute = ByteBuffer.wrap(record); return true; }
+      refuseForeign(source);
+      refuseOversized(source);
+      chooseContext(source);
+      if (isNative
+          && isWhole(source, 0, source.limit())
+          && recordBytes(source, 0) > CHEAP_RECORD_BYTES) {
+        byte[] record = new byte[recordBytes(source, 0)];
+        source.get(record);
+        toCompute = ByteBuffer.wrap(record);
+        return true;
+      }
       SSLEngineResult result = engine.unwrap(source, EMPTY);
       if (result.getStatus() == SSLEngineResult.Status.CLOSED) {
         throw new EOFException("it closed the connection");
@@ -228,6 +286,21 @@ if (isNative && isWhole(source, 0, source.limit()) && recordBytes(source, 0) > C
       return result.getStatus() == SSLEngineResult.Status.OK;
     } finally {
       keep(source);
+    }
+  }
+
+  private void chooseContext(ByteBuffer source) throws SSLException {
+    TlsContext nodes = ofNodes;
+    if (nodes == null || !isWhole(source, 0, source.limit())) {
+      return;
+    }
+    ofNodes = null;
+    if (TlsContext.isHelloOfNode(source.slice(0, recordBytes(source, 0)))) {
+      freeEngine();
+      context = nodes;
+      isNative = false;
+      engine = nodes.accepted(channel.socket().getInetAddress());
+      engine.beginHandshake();
     }
   }
 
@@ -242,13 +315,20 @@ if (isNative && isWhole(source, 0, source.limit()) && recordBytes(source, 0) > C
   }
 
   /** BoringSSL would wait for the end of such a record, for which there is no room. */
-private void refuseOversized(ByteBuffer source) throws SSLException { if (isNative && source.remaining() >= RECORD_HEADER_BYTES && recordBytes(source, source.position()) > RECORD_HEADER_BYTES + RECORD_BYTES_MAX) { throw new SSLException("it sent a record that is larger than TLS allows"); } }
+  private void refuseOversized(ByteBuffer source) throws SSLException {
+    if (isNative
+        && source.remaining() >= RECORD_HEADER_BYTES
+        && recordBytes(source, source.position()) > RECORD_HEADER_BYTES + RECORD_BYTES_MAX) {
+      throw new SSLException("it sent a record that is larger than TLS allows");
+    }
+  }
 
-/** Tells the peer which alert ended the handshake, if the socket takes it. */
+  /** Tells the peer which alert ended the handshake, if the socket takes it. */
   private void sayWhy() throws IOException {
     ByteBuffer target = packets().toSend().clear();
     try {
-      engine.closeOutbound(); while (engine.wrap(EMPTY, target).bytesProduced() > 0) {}
+      engine.closeOutbound();
+      while (engine.wrap(EMPTY, target).bytesProduced() > 0) {}
     } catch (SSLException ignored) {
       // The first one says more.
     }
@@ -280,7 +360,8 @@ private void refuseOversized(ByteBuffer source) throws SSLException { if (isNati
     try {
       boolean isDone = false;
       while (!isDone && source.hasRemaining()) {
-        refuseOversized(source); SSLEngineResult result = engine.unwrap(source, targets);
+        refuseOversized(source);
+        SSLEngineResult result = engine.unwrap(source, targets);
         count += result.bytesProduced();
         isDone =
             switch (result.getStatus()) {
@@ -291,7 +372,10 @@ private void refuseOversized(ByteBuffer source) throws SSLException { if (isNati
               case BUFFER_UNDERFLOW -> true;
               case BUFFER_OVERFLOW -> {
                 // BoringSSL takes the record all the same, and keeps what found no room.
-if (count == 0 || result.bytesConsumed() > 0) { decryptAside(source); count += takeDecrypted(targets); }
+                if (count == 0 || result.bytesConsumed() > 0) {
+                  decryptAside(source);
+                  count += takeDecrypted(targets);
+                }
                 yield true;
               }
               case CLOSED -> {
@@ -375,13 +459,17 @@ if (count == 0 || result.bytesConsumed() > 0) { decryptAside(source); count += t
   }
 
   private static boolean isWhole(ByteBuffer bytes, int from, int to) {
-    return to - from >= RECORD_HEADER_BYTES
-        && to - from >= recordBytes(bytes, from); }
+    return to - from >= RECORD_HEADER_BYTES && to - from >= recordBytes(bytes, from);
+  }
 
-/** Of the record that begins there, with its header. */
-private static int recordBytes(ByteBuffer bytes, int from) { return RECORD_HEADER_BYTES + Short.toUnsignedInt(bytes.getShort(from + 3)); }
+  /** Of the record that begins there, with its header. */
+  private static int recordBytes(ByteBuffer bytes, int from) {
+    return RECORD_HEADER_BYTES + Short.toUnsignedInt(bytes.getShort(from + 3));
+  }
 
-private TlsBuffers.Packets packets() { return isNative ? buffers.get().direct() : buffers.get().onHeap(); }
+  private TlsBuffers.Packets packets() {
+    return isNative ? buffers.get().direct() : buffers.get().onHeap();
+  }
 
   @Override
   public boolean hasPendingReads() {
@@ -408,7 +496,10 @@ private TlsBuffers.Packets packets() { return isNative ? buffers.get().direct() 
     while (hasMore && flush()) {
       ByteBuffer target = packets().toSend().clear();
       while (hasMore && target.remaining() >= TlsBuffers.PACKET_BYTES_MAX) {
-        count += isNative && length > 1 ? wrapGathered(sources, offset, length, target) : consumed(engine.wrap(sources, offset, length, target));
+        count +=
+            isNative && length > 1
+                ? wrapGathered(sources, offset, length, target)
+                : consumed(engine.wrap(sources, offset, length, target));
         hasMore = hasRemaining(sources, offset, length);
       }
       send(target.flip());
@@ -417,20 +508,36 @@ private TlsBuffers.Packets packets() { return isNative ? buffers.get().direct() 
   }
 
   /** One record of several parts, for which Conscrypt would keep a buffer with each connection. */
-private int wrapGathered(ByteBuffer[] sources, int offset, int length, ByteBuffer target) throws SSLException {
-ByteBuffer record = buffers.get().plain.clear().limit(TlsBuffers.RECORD_BYTES);
-for (int i = offset; i < offset + length && record.hasRemaining(); i++) { move(sources[i], record); }
-int count = consumed(engine.wrap(record.flip(), target));
-if (record.hasRemaining()) { throw new SSLException("only part of a record was encrypted"); }
-return count; }
+  private int wrapGathered(ByteBuffer[] sources, int offset, int length, ByteBuffer target)
+      throws SSLException {
+    ByteBuffer record = buffers.get().plain.clear().limit(TlsBuffers.RECORD_BYTES);
+    for (int i = offset; i < offset + length && record.hasRemaining(); i++) {
+      move(sources[i], record);
+    }
+    int count = consumed(engine.wrap(record.flip(), target));
+    if (record.hasRemaining()) {
+      throw new SSLException("only part of a record was encrypted");
+    }
+    return count;
+  }
 
-private static int consumed(SSLEngineResult wrapped) throws SSLException { if (wrapped.getStatus() != SSLEngineResult.Status.OK) { throw new SSLException("the connection takes no more: " + wrapped.getStatus()); } return wrapped.bytesConsumed(); }
+  private static int consumed(SSLEngineResult wrapped) throws SSLException {
+    if (wrapped.getStatus() != SSLEngineResult.Status.OK) {
+      throw new SSLException("the connection takes no more: " + wrapped.getStatus());
+    }
+    return wrapped.bytesConsumed();
+  }
 
-/** As many bytes as there are, and have room; their number. */
-private static int move(ByteBuffer source, ByteBuffer target) { int count = Math.min(target.remaining(), source.remaining());
-target.put(target.position(), source, source.position(), count); target.position(target.position() + count); source.position(source.position() + count); return count; }
+  /** As many bytes as there are, and have room; their number. */
+  private static int move(ByteBuffer source, ByteBuffer target) {
+    int count = Math.min(target.remaining(), source.remaining());
+    target.put(target.position(), source, source.position(), count);
+    target.position(target.position() + count);
+    source.position(source.position() + count);
+    return count;
+  }
 
-/** Reads the file piece by piece, and encrypts each in place of copying it elsewhere first. */
+  /** Reads the file piece by piece, and encrypts each in place of copying it elsewhere first. */
   @Override
   public long transferFrom(FileChannel file, long positionBytes, long countBytes)
       throws IOException {
@@ -497,10 +604,21 @@ target.put(target.position(), source, source.position(), count); target.position
     } finally {
       received = release(received);
       decrypted = release(decrypted);
-      unsent = release(unsent); if (isNative) { freeEngine(); } } }
+      unsent = release(unsent);
+      freeEngine();
+    }
+  }
 
-/** Now, and not when the collector comes by: it does so once it has nothing left to say or to hear. */
-private void freeEngine() throws SSLException { engine.wrap(EMPTY, packets().toSend().clear()); engine.closeInbound(); }
+  /**
+   * BoringSSL's memory would wait for the collector while there is anything left to say or to hear.
+   */
+  private void freeEngine() throws SSLException {
+    if (isNative) {
+      engine.closeOutbound();
+      engine.wrap(EMPTY, packets().toSend().clear());
+      engine.closeInbound();
+    }
+  }
 
   private static @Nullable PooledBuffer release(@Nullable PooledBuffer buffer) {
     if (buffer != null) {

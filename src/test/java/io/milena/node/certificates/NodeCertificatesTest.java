@@ -33,7 +33,7 @@ class NodeCertificatesTest {
     certificates = new NodeCertificates(data.resolve("1"));
     certificates.found("a-cluster", NOW);
     assertThat(certificates.renew(HOSTS, false, NOW))
-        .containsExactly(NodeCertificates.NODE, SecuredDefaults.LISTENER);
+        .containsExactly(SecuredDefaults.NODE, SecuredDefaults.LISTENER);
   }
 
   private List<String> renewAfterDays(int days) throws Exception {
@@ -64,7 +64,7 @@ class NodeCertificatesTest {
   void clientsOfTheOldAuthorityTrustTheRenewedOne() throws Exception {
     CertificateAuthority old = certificates.authority();
 
-    assertThat(renewAfterDays(2_500)).contains(NodeCertificates.AUTHORITY);
+    assertThat(renewAfterDays(2_500)).contains(SecuredDefaults.AUTHORITY);
 
     assertThat(certificates.authority().certificate()).isNotEqualTo(old.certificate());
     certificates
@@ -82,7 +82,7 @@ class NodeCertificatesTest {
     certificates.trust(List.of(company.certificate()));
     certificates.show(Pem.of(own.key()), Pem.of(own.chain()));
 
-    assertThat(renewAfterDays(300)).containsExactly(NodeCertificates.NODE);
+    assertThat(renewAfterDays(300)).containsExactly(SecuredDefaults.NODE);
     assertThat(certificates.certificates(SecuredDefaults.LISTENER)).isEqualTo(own.chain());
 
     Files.delete(certificates.file(SecuredDefaults.LISTENER));

@@ -1,11 +1,9 @@
 package io.milena.wire.transport;
 
-import org.junit.jupiter.params.ParameterizedTest;
-import io.milena.security.BoringSsl;
-import org.junit.jupiter.params.provider.CsvSource;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.milena.security.BoringSsl;
 import io.milena.wire.TestCertificates;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,6 +13,8 @@ import org.apache.kafka.common.config.ConfigException;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Settings of certificates, and what is said of wrong ones. */
 class TlsContextTest {
@@ -65,7 +65,11 @@ class TlsContextTest {
         .contains("ssl.truststore.* must have the authority");
   }
 
-  @ParameterizedTest @CsvSource(delimiter = '|', textBlock = """
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
           ssl.client.auth                | none                                                           | true
           ssl.enabled.protocols          | TLSv1.3                                                        | true
           listener.name.out.ssl.provider | SunJSSE                                                        | false
@@ -73,12 +77,17 @@ class TlsContextTest {
           ssl.client.auth                | required                                                       | false
           ssl.cipher.suites              | TLS_AES_256_GCM_SHA384,TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256 | false
           """)
-void boringSslEncryptsOnlyWhereItKeepsToTheSettings(String name, String value, boolean isNative) throws Exception {
-Map<String, String> settings = new HashMap<>(authority.of("node")); settings.put("ssl.provider", BoringSsl.PROVIDER_NAME); settings.put(name, value);
+  void boringSslEncryptsOnlyWhereItKeepsToTheSettings(String name, String value, boolean isNative)
+      throws Exception {
+    Map<String, String> settings = new HashMap<>(authority.of("node"));
+    settings.put("ssl.provider", BoringSsl.PROVIDER_NAME);
+    settings.put(name, value);
 
-assertThat(TlsContext.ofListener("OUT", settings, false).acceptedNatively().isPresent()).isEqualTo(isNative); }
+    assertThat(TlsContext.ofListener("OUT", settings, false).acceptedNatively().isPresent())
+        .isEqualTo(isNative);
+  }
 
-private static String refusal(Map<String, String> good, String name, String value) {
+  private static String refusal(Map<String, String> good, String name, String value) {
     Map<String, String> settings = new HashMap<>(good);
     settings.put(name, value);
     try {
