@@ -457,6 +457,9 @@ public final class HttpSocket {
 
   /** Ends it while nobody owns it, or somebody may be about to: what they do with it fails. */
   private void abandon() {
+    if (tls != null) {
+      tls.freeEngine();
+    }
     try {
       channel.close();
     } catch (IOException ignored) {

@@ -45,7 +45,7 @@ final class NativeEngines {
   private NativeEngines(SSLContext context, SSLEngine model) {
     this.context = context;
     this.protocols = model.getEnabledProtocols();
-    List<String> known = List.of(context.createSSLEngine().getSupportedCipherSuites());
+    List<String> known = List.of(context.getServerSocketFactory().getSupportedCipherSuites());
     this.suites =
         Stream.of(model.getEnabledCipherSuites()).filter(known::contains).toArray(String[]::new);
   }
@@ -99,12 +99,16 @@ final class NativeEngines {
         .orElse(null);
   }
 
-  /** For one connection. It holds native memory until both of its directions are closed. */
-  SSLEngine accepted() {
-    SSLEngine engine = context.createSSLEngine();
-    engine.setUseClientMode(false);
-    engine.setEnabledProtocols(protocols);
-    engine.setEnabledCipherSuites(suites);
-    return engine;
+  /** For one connection, if there is room. */
+  Optional<NativeEngine> accepted() {
+    Optional<NativeEngine> opened = NativeEngine.open(context);
+    opened
+        .map(NativeEngine::engine)
+        .ifPresent(engine -> {
+          engine.setUseClientMode(false);
+          engine.setEnabledProtocols(protocols);
+          engine.setEnabledCipherSuites(suites);
+        });
+    return opened;
   }
 }

@@ -312,8 +312,8 @@ public final class TlsContext {
   }
 
   /** For a connection that a listener has accepted, where BoringSSL is to encrypt it. */
-  Optional<SSLEngine> acceptedNatively() {
-    return loaded.nativeEngines().map(NativeEngines::accepted);
+  Optional<NativeEngine> acceptedNatively() {
+    return loaded.nativeEngines().flatMap(NativeEngines::accepted);
   }
 
   /** For a connection that a listener has accepted, by the JDK. */

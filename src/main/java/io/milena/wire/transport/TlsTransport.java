@@ -64,8 +64,8 @@ public final class TlsTransport implements Transport {
   private TlsContext context;
   private SSLEngine engine;
 
-  /** Whether the engine is one of {@link NativeEngines}. */
-  private boolean isNative;
+  /** Whose the engine is, where it is BoringSSL's. */
+  private volatile @Nullable NativeEngine ofNative;
 
   /** Takes the place of the context if the first record is a node's; null once that is known. */
   private @Nullable TlsContext ofNodes;
@@ -98,7 +98,7 @@ public final class TlsTransport implements Transport {
       SocketChannel channel,
       TlsContext context,
       SSLEngine engine,
-      boolean isNative,
+      @Nullable NativeEngine ofNative,
       BufferPool pool,
       Supplier<TlsBuffers> buffers)
       throws SSLException {
@@ -106,7 +106,7 @@ public final class TlsTransport implements Transport {
     this.channel = channel;
     this.context = context;
     this.engine = engine;
-    this.isNative = isNative;
+    this.ofNative = ofNative;
     this.pool = pool;
     this.buffers = buffers;
   }
@@ -123,9 +123,9 @@ public final class TlsTransport implements Transport {
       BufferPool pool,
       Supplier<TlsBuffers> buffers)
       throws SSLException {
-    Optional<SSLEngine> ofNative = context.acceptedNatively();
-    SSLEngine engine = ofNative.orElseGet(() -> context.accepted(peer));
-    return new TlsTransport(channel, context, engine, ofNative.isPresent(), pool, buffers);
+    NativeEngine ofNative = context.acceptedNatively().orElse(null);
+    SSLEngine engine = ofNative == null ? context.accepted(peer) : ofNative.engine();
+    return new TlsTransport(channel, context, engine, ofNative, pool, buffers);
   }
 
   /**
@@ -142,7 +142,7 @@ public final class TlsTransport implements Transport {
       Supplier<TlsBuffers> buffers)
       throws SSLException {
     SSLEngine engine = context.connecting(node.getHostString(), node.getPort());
-    return new TlsTransport(channel, context, engine, false, pool, buffers);
+    return new TlsTransport(channel, context, engine, null, pool, buffers);
   }
 
   /**
@@ -271,7 +271,7 @@ public final class TlsTransport implements Transport {
       refuseForeign(source);
       refuseOversized(source);
       chooseContext(source);
-      if (isNative
+      if (ofNative != null
           && isWhole(source, 0, source.limit())
           && recordBytes(source, 0) > CHEAP_RECORD_BYTES) {
         byte[] record = new byte[recordBytes(source, 0)];
@@ -298,7 +298,7 @@ public final class TlsTransport implements Transport {
     if (TlsContext.isHelloOfNode(source.slice(0, recordBytes(source, 0)))) {
       freeEngine();
       context = nodes;
-      isNative = false;
+      ofNative = null;
       engine = nodes.accepted(channel.socket().getInetAddress());
       engine.beginHandshake();
     }
@@ -316,7 +316,7 @@ public final class TlsTransport implements Transport {
 
   /** BoringSSL would wait for the end of such a record, for which there is no room. */
   private void refuseOversized(ByteBuffer source) throws SSLException {
-    if (isNative
+    if (ofNative != null
         && source.remaining() >= RECORD_HEADER_BYTES
         && recordBytes(source, source.position()) > RECORD_HEADER_BYTES + RECORD_BYTES_MAX) {
       throw new SSLException("it sent a record that is larger than TLS allows");
@@ -468,7 +468,7 @@ public final class TlsTransport implements Transport {
   }
 
   private TlsBuffers.Packets packets() {
-    return isNative ? buffers.get().direct() : buffers.get().onHeap();
+    return ofNative != null ? buffers.get().direct() : buffers.get().onHeap();
   }
 
   @Override
@@ -497,7 +497,7 @@ public final class TlsTransport implements Transport {
       ByteBuffer target = packets().toSend().clear();
       while (hasMore && target.remaining() >= TlsBuffers.PACKET_BYTES_MAX) {
         count +=
-            isNative && length > 1
+            ofNative != null && length > 1
                 ? wrapGathered(sources, offset, length, target)
                 : consumed(engine.wrap(sources, offset, length, target));
         hasMore = hasRemaining(sources, offset, length);
@@ -610,14 +610,11 @@ public final class TlsTransport implements Transport {
   }
 
   /**
-   * BoringSSL's memory would wait for the collector while there is anything left to say or to hear.
+   * Gives back the files and native memory of a connection that nobody will {@link #close}. On any
+   * thread.
    */
-  private void freeEngine() throws SSLException {
-    if (isNative) {
-      engine.closeOutbound();
-      engine.wrap(EMPTY, packets().toSend().clear());
-      engine.closeInbound();
-    }
+  public void freeEngine() {
+    Optional.ofNullable(ofNative).ifPresent(NativeEngine::close);
   }
 
   private static @Nullable PooledBuffer release(@Nullable PooledBuffer buffer) {

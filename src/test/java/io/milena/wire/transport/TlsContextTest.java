@@ -83,8 +83,10 @@ class TlsContextTest {
     settings.put("ssl.provider", BoringSsl.PROVIDER_NAME);
     settings.put(name, value);
 
-    assertThat(TlsContext.ofListener("OUT", settings, false).acceptedNatively().isPresent())
-        .isEqualTo(isNative);
+    try (NativeEngine engine =
+        TlsContext.ofListener("OUT", settings, false).acceptedNatively().orElse(null)) {
+      assertThat(engine != null).isEqualTo(isNative);
+    }
   }
 
   private static String refusal(Map<String, String> good, String name, String value) {
