@@ -71,6 +71,8 @@
     <!-- What every JVM that runs Milena's classes needs: Akka's LMDB-free off-heap code still uses sun.misc.Unsafe. -->
     <formatter.jvm.args>--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED --add-exports=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED --add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED --add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED --add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED --add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED --add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</formatter.jvm.args>
     <milena.jvm.args>--sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED</milena.jvm.args>
+    <!-- Most of what tests run, runs too seldom to pay for the optimising compiler. -->
+    <test.jvm.args>-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m</test.jvm.args>
   </properties>
 
   <dependencyManagement>
@@ -499,7 +501,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <version>3.5.4</version>
         <configuration>
-          <argLine>${milena.jvm.args} ${formatter.jvm.args} -Xmx1500m -XX:+UseSerialGC</argLine>
+          <argLine>${milena.jvm.args} ${formatter.jvm.args} -Xmx1500m ${test.jvm.args}</argLine>
           <skipTests>${skipUnitTests}</skipTests>
           <trimStackTrace>false</trimStackTrace>
           <systemPropertyVariables>
@@ -516,7 +518,7 @@
         <artifactId>maven-failsafe-plugin</artifactId>
         <version>3.5.4</version>
         <configuration>
-          <argLine>${milena.jvm.args} -Xmx1g -XX:+UseSerialGC</argLine>
+          <argLine>${milena.jvm.args} -Xmx1g ${test.jvm.args}</argLine>
           <properties>
             <!-- They time what real processes do: one at a time. -->
             <configurationParameters>junit.jupiter.execution.parallel.enabled = false</configurationParameters>
@@ -673,6 +675,8 @@
                 <id>default-compile</id>
                 <configuration>
                   <compilerArgs combine.children="append">
+                    <!-- This one lives for minutes, and leaves a core to the optimising compiler. -->
+                    <arg>-J-XX:TieredStopAtLevel=4</arg>
                     <arg>-XDcompilePolicy=simple</arg>
                     <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
                     <arg>--should-stop=ifError=FLOW</arg>
@@ -754,6 +758,7 @@
         <skipUnitTests>true</skipUnitTests>
         <excludedFaults/>
         <integrationTests>io/milena/faults/*IT.java,**/FewMapsIT.java</integrationTests>
+        <test.jvm.args>-XX:+UseSerialGC -Dmilena.nodes.compiler=4</test.jvm.args>
         <integrationTestReruns>0</integrationTestReruns>
       </properties>
     </profile>

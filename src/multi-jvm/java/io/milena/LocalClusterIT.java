@@ -186,7 +186,7 @@ class LocalClusterIT {
                 "MILENA_BUILD", "off",
                 "MILENA_AOT", "off",
                 "MILENA_HEAP", "256m",
-                "MILENA_OPTS", "-XX:TieredStopAtLevel=1"));
+                "MILENA_OPTS", String.join(" ", NodeJvm.flags())));
     Process process = builder.start();
     assertThat(process.waitFor(120, TimeUnit.SECONDS)).as("%s ends", command).isTrue();
     assertThat(process.exitValue()).as("%s: %s", command, Files.readString(errors)).isZero();

@@ -10,7 +10,7 @@ import java.util.Properties;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A real node process, started with this JVM's class path and Java, that tests kill, pause and
+ * A real node process, started from what was built ({@link NodeJvm}), that tests kill, pause and
  * start again.
  */
 public final class NodeProcess implements AutoCloseable {
@@ -82,17 +82,19 @@ public final class NodeProcess implements AutoCloseable {
   }
 
   /** Starts the process (again), without waiting. */
-  public void launch() throws IOException {
+  public void launch() throws IOException { launch(NodeJvm.flags()); }
+
+void launch(List<String> flags) throws IOException {
     Files.createDirectories(data);
     Files.deleteIfExists(ready());
     List<String> command = new ArrayList<>(place.entry());
-    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString()); command.addAll(flags);
     command.addAll(
         List.of(
             "@" + Path.of("config", "jvm.options").toAbsolutePath(),
             "-Xmx256m",
             "-cp",
-            System.getProperty("java.class.path"),
+            NodeJvm.classPath(),
             "io.milena.node.Main",
             "--data",
             data.toString(),

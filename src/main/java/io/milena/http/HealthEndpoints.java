@@ -1,11 +1,12 @@
 package io.milena.http;
 
+import akka.http.javadsl.model.HttpResponse;
 import io.milena.http.console.ConsoleEndpoints;
 import java.util.List;
 
 /**
  * The two questions of an orchestrator: {@code GET /health/live} (the process serves HTTP) and
- * {@code GET /health/ready} (the Kafka listeners serve; 503 until then, with how many partition
+ * {@code GET /health/ready}, or just {@code /health} (the Kafka listeners serve; 503 until then, with how many partition
  * logs have been opened). {@code GET /} is the first of them as the REST Proxy has it; browsers are
  * sent to the console.
  */
@@ -29,18 +30,6 @@ final class HealthEndpoints {
                         ? ConsoleEndpoints.redirect()
                         : Answers.json(200, Answers.object()))),
         new Endpoint("GET", "/health/live", _ -> Answers.now(Answers.text(200, "live"))),
-        new Endpoint(
-            "GET",
-            "/health/ready",
-            _ -> {
-              HttpNode.Readiness state = node.readiness().get();
-              return Answers.now(
-                  state.ready()
-                      ? Answers.text(200, "ready")
-                      : Answers.text(
-                          503,
-                          "starting: %d of %d partition logs are open"
-                              .formatted(state.openedLogs(), state.allLogs())));
-            }));
-  }
-}
+new Endpoint("GET", "/health/ready", _ -> Answers.now(readiness(node))), new Endpoint("GET", "/health", _ -> Answers.now(readiness(node)))); }
+
+private static HttpResponse readiness(HttpNode node) { HttpNode.Readiness state = node.readiness().get(); return state.ready() ? Answers.text(200, "ready") : Answers.text( 503, "starting: %d of %d partition logs are open" .formatted(state.openedLogs(), state.allLogs())); } }

@@ -44,7 +44,7 @@ final class Router {
 
   /** What says nothing of the cluster. */
   private static final Set<String> OPEN =
-      Set.of("/", "/health/live", "/health/ready", "/openapi.json");
+      Set.of("/", "/health", "/health/live", "/health/ready", "/openapi.json");
 
   private static final ContentType V2 = ContentTypes.parse("application/vnd.kafka.v2+json");
 

@@ -1,5 +1,6 @@
 package io.milena.connect;
 
+import io.milena.NodeJvm;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -31,7 +32,7 @@ public record Scripts(Map<String, String> environment) {
                 "MILENA_BUILD",
                 "off",
                 "MILENA_AOT",
-                "off"));
+                "off", "MILENA_OPTS", String.join(" ", NodeJvm.flags())));
     builder.environment().putAll(environment);
     Process process = builder.start();
     String said = new String(process.getInputStream().readAllBytes(), UTF_8);
