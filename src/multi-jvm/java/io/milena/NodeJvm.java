@@ -1,48 +1,72 @@
 package io.milena;
 
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
-import org.apache.kafka.common.TopicPartition;
 import java.util.List;
 import java.util.Map;
-import java.io.IOException;
-import org.apache.kafka.clients.consumer.OffsetAndMetadata;
-import org.apache.kafka.clients.admin.NewTopic;
-import java.nio.file.Files;
 import org.apache.kafka.clients.admin.Admin;
-import java.io.File;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.utils.Utils;
+
 /**
- * How tests run the JVM of a node. They start a hundred that live for seconds: with an archive of their classes, and without the optimising compiler, a start takes a quarter of the CPU.
+ * How tests run the JVM of a node. They start a hundred that live for seconds: with an archive of
+ * their classes, and without the optimising compiler, a start takes a quarter of the CPU.
  */
 public final class NodeJvm {
-private static final Path TARGET = Path.of("target").toAbsolutePath();
-private static final Path ARCHIVE = TARGET.resolve("test-nodes.jsa");
+  private static final Path TARGET = Path.of("target").toAbsolutePath();
+  private static final Path ARCHIVE = TARGET.resolve("test-nodes.jsa");
 
-/** {@code -Pfaults} sets 4: its figures are of nodes as people run them. */
-private static final String COMPILER = "-XX:TieredStopAtLevel=" + Integer.getInteger("milena.nodes.compiler", 1);
+  /** {@code -Pfaults} sets 4: its figures are of nodes as people run them. */
+  private static final String COMPILER =
+      "-XX:TieredStopAtLevel=" + Integer.getInteger("milena.nodes.compiler", 1);
 
-private static boolean isArchived;
+  private static boolean isArchived;
 
-private NodeJvm() {}
+  private NodeJvm() {}
 
-/** What was built, as {@code bin/milena} runs it. */
-static String classPath() throws IOException {
-try (var jars = Files.newDirectoryStream(TARGET, "milena-*.jar")) { return jars.iterator().next() + File.pathSeparator + TARGET.resolve("lib/*"); } }
+  /** What was built, as {@code bin/milena} runs it. */
+  static String classPath() throws IOException {
+    try (var jars = Files.newDirectoryStream(TARGET, "milena-*.jar")) {
+      return jars.iterator().next() + File.pathSeparator + TARGET.resolve("lib/*");
+    }
+  }
 
-/** For that class path. The first call runs a node to make the archive. */
-public static synchronized List<String> flags() throws IOException {
-if (!isArchived) { archive(); isArchived = true; }
-return List.of(COMPILER, "-XX:SharedArchiveFile=" + ARCHIVE); }
+  /** For that class path. The first call runs a node to make the archive. */
+  public static synchronized List<String> flags() throws IOException {
+    if (!isArchived) {
+      archive();
+      isArchived = true;
+    }
+    return List.of(COMPILER, "-XX:SharedArchiveFile=" + ARCHIVE);
+  }
 
-private static void archive() throws IOException {
-Path data = Files.createTempDirectory("milena-archive");
-try (NodeProcess node = new NodeProcess(data, NodeProcess.Place.onLoopback(), data.resolve("output"), List.of("milena.secure=true"))) {
-node.launch(List.of(COMPILER, "-XX:ArchiveClassesAtExit=" + ARCHIVE));
-node.awaitReady();
-try (Admin admin = ClientAccess.administrator(node.bootstrap(), data).admin()) {
-admin.createTopics(List.of(new NewTopic("used", 1, (short) 1))).all().get();
-admin.alterConsumerGroupOffsets("used", Map.of(new TopicPartition("used", 0), new OffsetAndMetadata(0))).all().get(); }
-node.terminate();
-} catch (Exception failure) { throw new IOException("the node whose classes are to be archived has failed", failure);
-} finally { Utils.delete(data.toFile()); } }
+  private static void archive() throws IOException {
+    Path data = Files.createTempDirectory("milena-archive");
+    try (NodeProcess node =
+        new NodeProcess(
+            data,
+            NodeProcess.Place.onLoopback(),
+            data.resolve("output"),
+            List.of("milena.secure=true"))) {
+      node.launch(List.of(COMPILER, "-XX:ArchiveClassesAtExit=" + ARCHIVE));
+      node.awaitReady();
+      try (Admin admin = ClientAccess.administrator(node.bootstrap(), data).admin()) {
+        admin.createTopics(List.of(new NewTopic("used", 1, (short) 1))).all().get();
+        admin
+            .alterConsumerGroupOffsets(
+                "used", Map.of(new TopicPartition("used", 0), new OffsetAndMetadata(0)))
+            .all()
+            .get();
+      }
+      node.terminate();
+    } catch (Exception failure) {
+      throw new IOException("the node whose classes are to be archived has failed", failure);
+    } finally {
+      Utils.delete(data.toFile());
+    }
+  }
 }

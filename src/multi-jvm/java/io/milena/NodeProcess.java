@@ -82,13 +82,16 @@ public final class NodeProcess implements AutoCloseable {
   }
 
   /** Starts the process (again), without waiting. */
-  public void launch() throws IOException { launch(NodeJvm.flags()); }
+  public void launch() throws IOException {
+    launch(NodeJvm.flags());
+  }
 
-void launch(List<String> flags) throws IOException {
+  void launch(List<String> flags) throws IOException {
     Files.createDirectories(data);
     Files.deleteIfExists(ready());
     List<String> command = new ArrayList<>(place.entry());
-    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString()); command.addAll(flags);
+    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+    command.addAll(flags);
     command.addAll(
         List.of(
             "@" + Path.of("config", "jvm.options").toAbsolutePath(),

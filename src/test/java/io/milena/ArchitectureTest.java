@@ -24,7 +24,7 @@ class ArchitectureTest {
 
   /** Whose packages below know each other in one direction only. */
   private static final List<String> DIVIDED =
-      List.of("log", "metadata", "wire.handler", "node", "pipeline", "connect");
+      List.of("log", "raft", "cluster", "metadata", "wire.handler", "node", "pipeline", "connect");
 
   private static final SliceAssignment EACH_PACKAGE =
       new SliceAssignment() {
@@ -57,7 +57,7 @@ class ArchitectureTest {
           .layer("log")
           .definedBy("io.milena.log..")
           .layer("raft")
-          .definedBy("io.milena.raft")
+          .definedBy("io.milena.raft..")
           .layer("metadata")
           .definedBy(METADATA_RULES)
           .layer("replication")
@@ -77,7 +77,7 @@ class ArchitectureTest {
               "io.milena.coordinator.actor",
               "io.milena.group.actor")
           .layer("cluster")
-          .definedBy("io.milena.cluster", "io.milena.monitor")
+          .definedBy("io.milena.cluster..", "io.milena.monitor")
           .layer("schema")
           .definedBy("io.milena.schema..")
           .layer("pipeline")

@@ -134,7 +134,7 @@ public final class Failures {
   }
 
   /** The failure that matters inside the wrappers of futures and client constructors. */
-  static Throwable unwrap(Throwable failure) {
+  public static Throwable unwrap(Throwable failure) {
     Throwable current = failure;
     while (true) {
       Throwable cause = current.getCause();

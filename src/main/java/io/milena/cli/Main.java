@@ -10,6 +10,8 @@ import io.milena.cli.kafka.KafkaTools;
 import io.milena.cli.log.LogCommand;
 import io.milena.cli.perf.PerfCommand;
 import io.milena.cli.quotas.QuotasCommand;
+import io.milena.cli.records.ConsumeCommand;
+import io.milena.cli.records.ProduceCommand;
 import io.milena.cli.topics.TopicsCommand;
 import io.milena.cli.transactions.TransactionsCommand;
 import io.milena.cli.users.UsersCommand;
@@ -107,7 +109,7 @@ public final class Main {
   }
 
   /** The command, ready to parse and run; failures go to its error writer in one or two lines. */
-  static CommandLine commandLine(boolean isDebug) {
+  public static CommandLine commandLine(boolean isDebug) {
     CommandLine command = new CommandLine(new Main());
     command.setCaseInsensitiveEnumValuesAllowed(true);
     command.setAbbreviatedOptionsAllowed(false);

@@ -28,7 +28,7 @@ public final class ClusterMetadata implements Extension {
   }
 
   /** Completes once the node has its metadata service. */
-  CompletionStage<MetadataService> whenProvided() {
+  public CompletionStage<MetadataService> whenProvided() {
     return service.minimalCompletionStage();
   }
 

@@ -23,7 +23,7 @@ public record MemberIdentity(int nodeId, Uuid incarnation) {
   }
 
   /** What a member's roles say; empty where they are not those of a node of Milena. */
-  static Optional<MemberIdentity> of(Set<String> roles) {
+  public static Optional<MemberIdentity> of(Set<String> roles) {
     Optional<String> nodeId = suffix(roles, NODE_ROLE);
     Optional<String> incarnation = suffix(roles, INCARNATION_ROLE);
     try {

@@ -4,6 +4,7 @@ import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Props;
 import akka.actor.typed.javadsl.AskPattern;
+import io.milena.cluster.runtime.AkkaHost;
 import io.milena.common.Clock;
 import io.milena.metadata.actor.LeaderContact;
 import io.milena.metadata.actor.MetadataClient;

@@ -69,7 +69,7 @@ public final class Answers {
   }
 
   /** The same under a content type of its own. */
-  static HttpResponse error(HttpFailure failure, ContentType type) {
+  public static HttpResponse error(HttpFailure failure, ContentType type) {
     HttpResponse response = json(failure.status(), type, object(failure));
     return failure.status() == 503
         ? response.addHeader(RawHeader.create("Retry-After", "1"))

@@ -36,17 +36,17 @@ public record EndlessAnswer(Source<ByteString, NotUsed> body) {
   }
 
   /** What a response carries, if it is one of these. */
-  static Optional<EndlessAnswer> of(HttpResponse response) {
+  public static Optional<EndlessAnswer> of(HttpResponse response) {
     return response.getAttribute(KEY);
   }
 
   /** The same response without the stream. */
-  static HttpResponse without(HttpResponse response) {
+  public static HttpResponse without(HttpResponse response) {
     return response.removeAttribute(KEY);
   }
 
   /** Sends it, once what is being sent has been sent. */
-  void takeOver(
+  public void takeOver(
       HttpSocket socket, HttpResponse response, String dispatcher, Materializer materializer) {
     byte[] head = head(response);
     socket.handOver(() ->

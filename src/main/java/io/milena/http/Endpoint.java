@@ -20,7 +20,7 @@ public record Endpoint(String method, String pattern, Handler handler) {
   }
 
   /** Segments of the pattern. */
-  List<String> segments() {
+  public List<String> segments() {
     return pattern.equals("/") ? List.of() : List.of(pattern.substring(1).split("/", -1));
   }
 }

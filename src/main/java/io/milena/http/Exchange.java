@@ -24,7 +24,8 @@ public final class Exchange {
   private final CompletableFuture<Void> answered = new CompletableFuture<>();
   private @Nullable Query query;
 
-  Exchange(
+  /** For the router, once it knows who asks for what. */
+  public Exchange(
       HttpRequest request,
       HttpSocket socket,
       KafkaApis apis,
@@ -64,11 +65,12 @@ public final class Exchange {
   }
 
   /** Completes when the request has its answer, or has failed: what was kept for it can go. */
-  CompletableFuture<Void> answered() {
+  public CompletableFuture<Void> answered() {
     return answered;
   }
 
-  Endpoint endpoint() {
+  /** The one that the request has found. */
+  public Endpoint endpoint() {
     return endpoint;
   }
 
@@ -107,7 +109,7 @@ public final class Exchange {
   }
 
   /** Names of all of the query's parameters. */
-  Set<String> queryNames() {
+  public Set<String> queryNames() {
     return parsedQuery().toMultiMap().keySet();
   }
 

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 public final class HttpFailure extends RuntimeException {
 
   /** {@code error_code} of what an ACL would have to allow, as the REST Proxy has it. */
-  static final int WITHOUT_RIGHT = 40301;
+  public static final int WITHOUT_RIGHT = 40301;
 
   private static final long serialVersionUID = 1;
 

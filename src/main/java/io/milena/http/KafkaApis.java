@@ -71,7 +71,7 @@ public final class KafkaApis {
    * @param executor runs handlers and what waits for them
    * @param listenerName clients of which listener to answer as
    */
-  KafkaApis(
+  public KafkaApis(
       int nodeId,
       MetadataService metadata,
       PeerCalls peers,
@@ -102,7 +102,7 @@ public final class KafkaApis {
   }
 
   /** The same as a client calls them: by its rights, here and on the other nodes. */
-  KafkaApis as(Client other) {
+  public KafkaApis as(Client other) {
     return new KafkaApis(this, other);
   }
 

@@ -14,13 +14,14 @@ import java.util.Map;
 /**
  * {@code GET /openapi.json}: what the port serves, for tools. A test holds it against the routes.
  */
-final class OpenApi {
+public final class OpenApi {
 
   private static final String RESOURCE = "openapi.json";
 
   private OpenApi() {}
 
-  static List<Endpoint> endpoints() {
+  /** The one that serves the document. */
+  public static List<Endpoint> endpoints() {
     return List.of(new Endpoint("GET", "/openapi.json", _ -> Answers.now(document())));
   }
 
@@ -30,7 +31,7 @@ final class OpenApi {
   }
 
   /** The document as it is sent. */
-  static byte[] read() throws IOException {
+  public static byte[] read() throws IOException {
     try (InputStream document = OpenApi.class.getResourceAsStream(RESOURCE)) {
       if (document == null) {
         throw new IOException(RESOURCE + " is missing");
@@ -40,7 +41,7 @@ final class OpenApi {
   }
 
   /** What can be asked of each resource, by METHOD /path as the endpoints have it. */
-  static Map<String, JsonNode> operations(JsonNode document) {
+  public static Map<String, JsonNode> operations(JsonNode document) {
     Map<String, JsonNode> operations = new HashMap<>();
     for (Map.Entry<String, JsonNode> path : document.path("paths").properties()) {
       for (Map.Entry<String, JsonNode> operation : path.getValue().properties()) {

@@ -1,9 +1,9 @@
 package io.milena.monitor;
 
-import io.milena.cluster.Hindrance;
-import io.milena.cluster.NodeState;
-import io.milena.cluster.PartitionState;
-import io.milena.cluster.Trouble;
+import io.milena.cluster.trouble.Hindrance;
+import io.milena.cluster.trouble.NodeState;
+import io.milena.cluster.trouble.PartitionState;
+import io.milena.cluster.trouble.Trouble;
 import io.milena.metadata.config.EffectiveConfigs;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.PartitionImage;

@@ -1,15 +1,12 @@
 package io.milena.node;
 
 import io.milena.cluster.ClusterLoad;
-import io.milena.cluster.MetadataMember;
 import io.milena.common.Clock;
 import io.milena.group.actor.GroupCoordinator;
 import io.milena.http.peer.HttpAddressApi;
 import io.milena.metadata.command.MetadataService;
-import io.milena.node.disks.NodeLogDirectories;
 import io.milena.node.joining.RollCall;
 import io.milena.node.settings.NodeConfig;
-import io.milena.replication.actor.LocalReplicas;
 import io.milena.wire.handler.ApiHandler;
 import io.milena.wire.handler.LeaderLookup;
 import io.milena.wire.handler.NodeIdentity;
@@ -24,7 +21,6 @@ import io.milena.wire.handler.groups.GroupHandlers;
 import io.milena.wire.handler.nodes.AlterReplicaLogDirsHandler;
 import io.milena.wire.handler.nodes.ApiVersionsHandler;
 import io.milena.wire.handler.nodes.ChangeVoterHandlers;
-import io.milena.wire.handler.nodes.ClusterInfoApi;
 import io.milena.wire.handler.nodes.ClusterLoadApi;
 import io.milena.wire.handler.nodes.DescribeClusterHandler;
 import io.milena.wire.handler.nodes.DescribeLogDirsHandler;
@@ -34,7 +30,6 @@ import io.milena.wire.handler.nodes.QuotaUsesApi;
 import io.milena.wire.handler.nodes.UnregisterBrokerHandler;
 import io.milena.wire.handler.nodes.UpdateFeaturesHandler;
 import io.milena.wire.handler.nodes.WhereaboutsApi;
-import io.milena.wire.handler.records.BatchInspector;
 import io.milena.wire.handler.records.ClosestReplica;
 import io.milena.wire.handler.records.DeleteRecordsHandler;
 import io.milena.wire.handler.records.DescribeProducersHandler;
@@ -72,32 +67,24 @@ final class Handlers {
 
   private Handlers() {}
 
-  /**
-   * What other nodes may ask.
-   *
-   * @param secret of the cluster as newcomers are told it, see {@link ClusterInfoApi}
-   */
+  /** What other nodes may ask. */
   static List<PrivateApi> ofNodes(
-      MetadataService metadata,
-      String secret,
-      Replication replication,
       int nodeId,
-      LocalReplicas replicas,
-      Transactions transactions,
+      Services services,
       ClusterLoad clusterLoad,
       Supplier<String> httpAddress,
       RollCall rollCall,
       QuotaUsesApi quotaUses) {
-    List<PrivateApi> apis = new ArrayList<>(replication.apis());
-    apis.add(new ClusterInfoApi(metadata, secret));
+    List<PrivateApi> apis = new ArrayList<>(services.replication().apis());
     apis.add(new WhereaboutsApi(rollCall::answer));
-    apis.add(new ClusterLoadApi(metadata, clusterLoad));
-    apis.add(new HindrancesApi(nodeId, replicas));
-    apis.add(transactions.report());
+    apis.add(new ClusterLoadApi(services.metadata(), clusterLoad));
+    apis.add(new HindrancesApi(nodeId, services.replicas()));
+    apis.add(services.transactions().report());
     apis.add(new HttpAddressApi(httpAddress));
-    apis.add(new BacklogApi(replicas));
+    apis.add(new BacklogApi(services.replicas()));
     apis.add(quotaUses);
-
+    apis.addAll(services.schemas().apis());
+    apis.add(services.reporter());
     return apis;
   }
 
@@ -106,17 +93,14 @@ final class Handlers {
       NodeConfig config,
       NodeIdentity identity,
       Uuid clusterId,
-      MetadataMember member,
-      LocalReplicas replicas,
-      GroupCoordinator groups,
-      LeaderLookup lookup,
-      Transactions transactions,
-      BatchInspector inspector,
-      NodeLogDirectories directories,
+      Services services,
       TokenHandlers.Settings tokens,
       ConfigCheck configCheck,
       Clock clock) {
-    MetadataService metadata = member.service();
+    MetadataService metadata = services.metadata();
+    LeaderLookup lookup = services.lookup();
+    GroupCoordinator groups = services.groups();
+    Transactions transactions = services.transactions();
     FetchSessions sessions =
         new FetchSessions(
             config.kafkaInt(
@@ -124,7 +108,7 @@ final class Handlers {
             clock,
             new SecureRandom());
     List<ApiHandler> handlers = new ArrayList<>();
-    handlers.add(new ProduceHandler(lookup, transactions.gate(), inspector));
+    handlers.add(new ProduceHandler(lookup, transactions.gate(), services.schemas().validation()));
     handlers.add(
         new FetchHandler(
             lookup,
@@ -150,7 +134,7 @@ final class Handlers {
     handlers.add(new ListPartitionReassignmentsHandler(metadata));
     handlers.add(new UnregisterBrokerHandler(metadata));
     handlers.add(new UpdateFeaturesHandler(metadata));
-    handlers.add(new DescribeQuorumHandler(metadata, member::leaderStatus, clock));
+    handlers.add(new DescribeQuorumHandler(metadata, services.member()::leaderStatus, clock));
     handlers.addAll(ChangeVoterHandlers.all(metadata));
     handlers.add(new DescribeConfigsHandler(metadata, identity, NodeLogging::levels));
     handlers.add(new ListConfigResourcesHandler(metadata));
@@ -158,8 +142,8 @@ final class Handlers {
     handlers.add(new IncrementalAlterConfigsHandler(metadata, configCheck));
     handlers.add(new DescribeClusterHandler(metadata, identity));
     handlers.add(new DescribeTopicPartitionsHandler(metadata, identity));
-    handlers.add(new DescribeLogDirsHandler(replicas, directories));
-    handlers.add(new AlterReplicaLogDirsHandler(directories));
+    handlers.add(new DescribeLogDirsHandler(services.replicas(), services.directories()));
+    handlers.add(new AlterReplicaLogDirsHandler(services.directories()));
     handlers.add(
         new FindCoordinatorHandler(groups.offsetsTopic(), transactions.coordinator().topic()));
     handlers.addAll(GroupHandlers.all(groups, metadata));

@@ -2,7 +2,7 @@ package io.milena.node;
 
 import akka.actor.typed.ActorSystem;
 import io.milena.http.HttpNode;
-import io.milena.http.HttpPort;
+import io.milena.http.port.HttpPort;
 import io.milena.http.transport.ListeningSocket;
 import io.milena.node.settings.HostPort;
 import io.milena.node.settings.HttpPortSettings;

@@ -3,11 +3,11 @@ package io.milena.node;
 import akka.actor.typed.ActorSystem;
 import io.milena.cluster.MemberIdentity;
 import io.milena.cluster.MetadataMember;
-import io.milena.cluster.NodeWatch;
 import io.milena.cluster.OtherNodes;
 import io.milena.cluster.ReplicaSetLeaders;
 import io.milena.cluster.StandIns;
-import io.milena.http.HttpPort;
+import io.milena.cluster.fencing.NodeWatch;
+import io.milena.http.port.HttpPort;
 import io.milena.metadata.image.NodeImage;
 import io.milena.node.disks.DataDirectory;
 import io.milena.node.disks.DisksFailedException;
@@ -112,7 +112,7 @@ public final class Node {
    * @throws StartupException when it cannot, with what is wrong and what to do
    */
   public static Node start(NodeConfig config) {
-    NodeStarter.check(config);
+    SettingsCheck.check(config);
     PortCheck.run(config);
     boolean hasServed = DataDirectory.hasServed(config.dataDirectory());
     DataDirectory data = DataDirectory.open(config.dataDirectory(), config.logDirs());

@@ -16,29 +16,25 @@ import io.milena.cluster.LoadBalancer;
 import io.milena.cluster.LoadInfo;
 import io.milena.cluster.MemberIdentity;
 import io.milena.cluster.MetadataMember;
-import io.milena.cluster.NodeWatch;
 import io.milena.cluster.OtherNodes;
 import io.milena.cluster.ReplicaSetLeaders;
 import io.milena.cluster.SameNode;
-import io.milena.cluster.SelfWatch;
 import io.milena.cluster.StandIns;
 import io.milena.cluster.Whereabouts;
+import io.milena.cluster.fencing.NodeWatch;
+import io.milena.cluster.fencing.SelfWatch;
 import io.milena.common.Clock;
-import io.milena.files.FileBudget;
 import io.milena.group.actor.GroupCoordinator;
 import io.milena.http.HttpNode;
 import io.milena.metadata.SignsOfLife;
 import io.milena.metadata.actor.MetadataGroupSettings;
 import io.milena.metadata.command.MetadataService;
-import io.milena.metadata.config.ConfigDefinitions;
 import io.milena.metadata.config.EffectiveConfigs;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage.ClusterAddress;
-import io.milena.metadata.placement.ReplicaRoom;
 import io.milena.monitor.Sample;
 import io.milena.node.caching.WarmUp;
 import io.milena.node.certificates.CertificateCheck;
-import io.milena.node.certificates.NodeCertificates;
 import io.milena.node.certificates.Securing;
 import io.milena.node.disks.DataDirectory;
 import io.milena.node.disks.DisksFailedException;
@@ -52,7 +48,6 @@ import io.milena.node.joining.LostContact;
 import io.milena.node.joining.NodeIdTakenException;
 import io.milena.node.joining.Registration;
 import io.milena.node.joining.RollCall;
-import io.milena.node.settings.AuthorizerSettings;
 import io.milena.node.settings.ClusterSettings;
 import io.milena.node.settings.DynamicSettings;
 import io.milena.node.settings.GroupSettings;
@@ -65,28 +60,19 @@ import io.milena.node.settings.SaslSettings;
 import io.milena.node.settings.StartupException;
 import io.milena.node.settings.StaticConfig;
 import io.milena.node.settings.TransactionSettings;
-import io.milena.node.settings.UnknownSettings;
-import io.milena.node.settings.WireSettings;
-import io.milena.quota.QuotaManager;
 import io.milena.replication.actor.FlushRounds;
 import io.milena.replication.actor.InSyncProposals;
 import io.milena.replication.actor.LocalReplicas;
 import io.milena.replication.actor.LogDirectories;
-import io.milena.security.AclAuthorizer;
 import io.milena.security.Authorizer;
 import io.milena.transaction.actor.ProducerIds;
-import io.milena.wire.Guard;
 import io.milena.wire.KafkaServer;
 import io.milena.wire.PrivateClient;
 import io.milena.wire.handler.ApiHandler;
 import io.milena.wire.handler.LeaderLookup;
 import io.milena.wire.handler.NodeIdentity;
 import io.milena.wire.handler.PrivateApi;
-import io.milena.wire.handler.nodes.JoinApi;
 import io.milena.wire.handler.nodes.QuotaUsesApi;
-import io.milena.wire.handler.security.TokenHandlers;
-import io.milena.wire.login.ClusterCredentials;
-import io.milena.wire.login.Credentials;
 import io.milena.wire.report.NodeReporter;
 import io.milena.wire.schema.SchemaRegistry;
 import java.time.Duration;
@@ -99,7 +85,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.kafka.common.Uuid;
-import org.apache.kafka.common.config.ConfigException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -113,12 +98,6 @@ final class NodeStarter {
   private static final Logger LOG = LoggerFactory.getLogger(NodeStarter.class);
 
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
-
-  /** How often files of certificates are looked at, where there are any. */
-  private static final Duration CERTIFICATE_INTERVAL = Duration.ofSeconds(10);
-
-  /** How often a secured node looks whether its own are due: months before they expire. */
-  private static final Duration RENEWAL_INTERVAL = Duration.ofDays(1);
 
   private final NodeConfig config;
   private final DataDirectory data;
@@ -136,6 +115,7 @@ final class NodeStarter {
   private final NodeThreads threads;
   private final ClusterLoad clusterLoad = new ClusterLoad();
   private final SignsOfLife signsOfLife = new SignsOfLife();
+  private final AtomicBoolean ready = new AtomicBoolean();
 
   /** Completes with the reason, for people, once this node cannot use what it has on disk. */
   private final CompletableFuture<String> disksFailed = new CompletableFuture<>();
@@ -152,47 +132,6 @@ final class NodeStarter {
     this.fixedValues =
         EffectiveConfigs.effectiveNodeConfig(MetadataImage.EMPTY, identity.staticConfig());
     this.threads = NodeThreads.of(NodeSettings.recoveryThreads(fixedValues));
-  }
-
-  /**
-   * Looks for wrong settings, which the parts would find later, when there is more to undo.
-   *
-   * @throws StartupException that names the first of them
-   */
-  static void check(NodeConfig config) {
-    long heapBytes = Runtime.getRuntime().maxMemory();
-    if (ReplicaRoom.capacityOf(heapBytes) == 0) {
-      throw StartupException.wrongConfiguration(
-          "a heap of %d MiB is too small for a node with even one partition: give it more, such as MILENA_HEAP=64m (java -Xmx64m)"
-              .formatted(heapBytes >> 20));
-    }
-    FileBudget files = FileBudget.ofProcess();
-    if (files.isShort()) {
-      LOG.warn(
-          "only {} files may be open, which leaves few for connections and logs: raise the limit of"
-              + " open files (ulimit -n, LimitNOFILE), better to 65536 or more",
-          files.limit());
-    }
-    try {
-      ConfigDefinitions.WithoutEffect without = ConfigDefinitions.validateFile(config.kafka());
-      without
-          .ignored()
-          .forEach(
-              (reason, names) -> LOG.info("ignored: {}, as {}", String.join(", ", names), reason));
-      UnknownSettings.describe(config, without.unknown()).forEach(LOG::warn);
-    } catch (ConfigException wrong) {
-      throw StartupException.wrongConfiguration(String.valueOf(wrong.getMessage()), wrong);
-    }
-    Exposure.warning(config).ifPresent(LOG::warn);
-    Map<String, String> values =
-        EffectiveConfigs.effectiveNodeConfig(MetadataImage.EMPTY, config.kafka());
-    var _ = WireSettings.of(config, values);
-    var _ = GroupSettings.of(values);
-    var _ = NodeSettings.cleaner(values);
-    var _ = AuthorizerSettings.authorizer(values, Clock.system());
-    var _ = Replication.settings(config);
-    var _ = HttpPortSettings.of(config);
-    var _ = HttpPortSettings.advertised(config);
   }
 
   /**
@@ -274,125 +213,49 @@ final class NodeStarter {
     return new Uuid(id.getMostSignificantBits(), id.getLeastSignificantBits() + 1);
   }
 
+  private boolean isAlone() {
+    return belonging.founder() && !belonging.hasOthers();
+  }
+
   private Node.Parts start(ActorSystem<Void> system) {
     // A node that is alone need not ask anybody, and has its cluster while it does the rest.
-    boolean isAlone = belonging.founder() && !belonging.hasOthers();
-    if (isAlone) {
+    if (isAlone()) {
       Cluster cluster = Cluster.get(system);
       cluster.manager().tell(Join.create(cluster.selfMember().address()));
     }
     watchDisks(system);
-    MetadataMember member = metadata(system);
-    MetadataService metadata = member.service();
-    ClusterMetadata.get(system).provide(metadata);
-    Registration registration =
-        new Registration(member, belonging, self, identity.staticConfig(), disksFailed, starting);
-    LocalReplicas replicas = replicas(system, metadata, registration);
-    GroupCoordinator groups =
-        new GroupCoordinator(nodeId, GroupSettings.of(fixedValues), replicas, metadata, clock);
-    ProducerIds producerIds = new ProducerIds(metadata, nodeId, registration::nodeEpoch);
-    Replication replication = replication(metadata, replicas);
-    PrivateClient nodes =
-        PrivateClient.ofNode(config.security().betweenNodes(), belonging.secret());
-    TokenHandlers.Settings tokens =
-        AuthorizerSettings.tokens(
-            fixedValues,
-            config.isSecured()
-                ? new NodeCertificates(config.dataDirectory()).derive("delegation tokens")
-                : "");
-    Duration cutOffTime = MetadataSettings.cutOffTime(config);
-    LeaderLookup lookup =
-        new LeaderLookup(nodeId, metadata, replicas, () -> member.isCutOffFor(cutOffTime));
-    Transactions transactions =
-        Transactions.of(
-            nodeId,
-            TransactionSettings.of(fixedValues),
-            lookup,
-            replicas,
-            metadata,
-            groups,
-            producerIds,
-            nodes,
-            clock);
-    SchemaRegistry schemas = new SchemaRegistry(nodeId, metadata, replicas, nodes, clock);
+    Services services = services(system);
+    MetadataService metadata = services.metadata();
+    NodeAccess access = NodeAccess.of(config, fixedValues, belonging.secret(), metadata, clock);
     List<ApiHandler> apis =
         Handlers.ofClients(
             config,
             identity,
             belonging.clusterId(),
-            member,
-            replicas,
-            groups,
-            lookup,
-            transactions,
-            schemas.validation(),
-            new NodeLogDirectories(directories, replicas),
-            tokens,
+            services,
+            access.tokens(),
             new CertificateCheck(
                 config.security(), metadata, identity.staticConfig(), threads.io()),
             clock);
-    schemas.readBy(apis);
+    services.schemas().readBy(apis);
     HttpListener http = new HttpListener(config);
-    RollCall rollCall =
-        new RollCall(
-            new Whereabouts(belonging.clusterId(), nodeId, clusterAddress(system)),
-            config.cluster().join(),
-            member,
-            nodes,
-            (address, other) ->
-                SameNode.isInUse(address) && SameNode.runsAt(address, other, system));
-    QuotaManager quotas = NodeSettings.quotas(fixedValues);
-    metadata.subscribe(quotas);
+    RollCall rollCall = rollCall(system, services);
     List<PrivateApi> apisOfNodes =
         Handlers.ofNodes(
-            metadata,
-            config.cluster().secret().isPresent() ? "" : belonging.secret().text(),
-            replication,
             nodeId,
-            replicas,
-            transactions,
+            services,
             clusterLoad,
             http::address,
             rollCall,
-            new QuotaUsesApi(quotas, clock));
-    apisOfNodes.addAll(schemas.apis());
-    NodeReporter reporter =
-        new NodeReporter(
-            nodeId,
-            metadata,
-            replicas,
-            new NodeLogDirectories(directories, replicas),
-            groups,
-            lookup,
-            clock);
-    apisOfNodes.add(reporter);
-    if (config.isSecured()) {
-      apisOfNodes.add(joinApi(metadata, tokens));
-    }
-    Optional<AclAuthorizer> acls = AuthorizerSettings.authorizer(fixedValues, clock);
-    acls.ifPresent(metadata::subscribe);
-    Authorizer authorizer = acls.isPresent() ? acls.get() : Authorizer.NONE;
-    Credentials credentials = new ClusterCredentials(metadata, tokens.secret(), clock);
+            new QuotaUsesApi(access.guard().quotas(), clock));
+    apisOfNodes.addAll(access.apisOfNewcomers(config, metadata, clock, threads.io()));
     KafkaListeners kafka =
         KafkaListeners.bind(
-            config,
-            fixedValues,
-            apis,
-            apisOfNodes,
-            new Guard(authorizer, belonging.secret(), config.security().ofNodes(), quotas),
-            credentials,
-            clock);
+            config, fixedValues, apis, apisOfNodes, access.guard(), access.credentials(), clock);
     KafkaServer server = kafka.server();
     OtherNodes others = new OtherNodes(nodeId, metadata);
     StandIns standIns = new StandIns(nodeId, metadata);
-    NodeWatch watch =
-        new NodeWatch(
-            nodeId,
-            nodes::introduce,
-            (gone, nodeEpoch) -> {
-              member.gone(gone, nodeEpoch);
-              others.gone(gone, nodeEpoch);
-            });
+    NodeWatch watch = nodeWatch(services, others);
     try {
       metadata.subscribe(
           new KnownNodesKeeper(
@@ -400,91 +263,33 @@ final class NodeStarter {
       metadata.subscribe(watch);
       metadata.subscribe(others);
       metadata.subscribe(standIns);
-      metadata.subscribe(replicas);
-      metadata.subscribe(dynamicSettings(replicas, replication, server));
-      watchCertificates(system);
+      metadata.subscribe(services.replicas());
+      metadata.subscribe(dynamicSettings(services.replicas(), services.replication(), server));
+      NodeAccess.watchCertificates(config, system, threads.io());
       server.accept();
-      if (!belonging
-          .isIdChosen()) { // else another may have chosen it, too; and it knows the others
-        rollCall.begin();
-      }
-      try (rollCall) {
-        registration.register(
-            KafkaListeners.endpoints(kafka.settings(), config.cluster().address().host()),
-            clusterAddress(system),
-            directories.mayHaveLostRecords());
-        registration.addUsers(() -> FirstUsers.of(config));
-      }
-      AtomicBoolean ready = new AtomicBoolean();
+      register(system, services.registration(), rollCall, kafka);
       if (config.http().port() >= 0) {
         http.bind(
             system,
-            httpNode(
-                metadata,
-                replicas,
-                apis,
-                authorizer,
-                credentials,
-                schemas,
-                nodes,
-                reporter,
-                server,
-                ready),
+            httpNode(services, access, apis, server),
             kafka.settings().ofClients().reached().host());
       }
-      LogRecovery.run(replicas, data, starting);
-      // Not before: what a group appends must find the mark of the last clean stop removed.
-      spawn(system, groups.behavior(), "groups");
-      spawn(system, transactions.coordinator().behavior(), "transactions");
-      registration.unfence();
-      producerIds.prefetch();
-      server.start();
-      replication.start(server, registration::nodeEpoch);
-      ready.set(true);
-      var _ =
-          system
-              .scheduler()
-              .scheduleWithFixedDelay(
-                  Duration.ZERO,
-                  Duration.ofMillis(Sample.STEP_MS),
-                  () -> reporter.sample(server.metrics().connectionsOpen()),
-                  system.executionContext());
-      CompletableFuture<String> givenUp = SelfWatch.start(system, self, metadata);
-      LostContact.watch(
-          system,
-          member,
-          nodes,
-          nodeId,
-          registration.nodeEpoch(),
-          MetadataSettings.cutOffTime(config),
-          replicas::onCutOff,
-          givenUp);
-      if (!isAlone) {
-        WarmUp.begin(kafka.settings().betweenNodes(), nodes);
-        ClusterJoiner.start(system, nodeId, metadata);
-      }
-      ReplicaSetLeaders leaders =
-          ReplicaSetLeaders.start(
-              system,
-              nodeId,
-              registration::nodeEpoch,
-              metadata,
-              LeadershipSettings.preferred(config));
-      LoadBalancer.start(
-          system, nodeId, metadata, replicas, LeadershipSettings.byLoad(config), clusterLoad);
+      serve(system, services, server);
+      CompletableFuture<String> givenUp = watchSelf(system, services);
+      ReplicaSetLeaders leaders = joinSharding(system, services, kafka);
       return new Node.Parts(
           self,
-          registration.nodeEpoch(),
+          services.registration().nodeEpoch(),
           system,
-          member,
+          services.member(),
           watch,
           others,
           standIns,
           leaders,
-          replicas,
-          replication,
-          transactions.peers(),
-          schemas,
+          services.replicas(),
+          services.replication(),
+          services.transactions().peers(),
+          services.schemas(),
           apis,
           server,
           kafka.settings(),
@@ -496,25 +301,175 @@ final class NodeStarter {
     } catch (RuntimeException failure) {
       watch.close();
       http.stop(); // else its port is taken when the node tries again
-      replication.close();
-      transactions.peers().close();
-      schemas.close();
+      services.replication().close();
+      services.transactions().peers().close();
+      services.schemas().close();
       server.stop(0).join();
-      replicas.abandon();
+      services.replicas().abandon();
       throw failure;
     }
   }
 
-  /** Who joins is told the secret unless it is configured, by the same rule as everywhere. */
-  private JoinApi joinApi(MetadataService metadata, TokenHandlers.Settings tokens) {
-    NodeCertificates certificates = new NodeCertificates(config.dataDirectory());
-    String secret = config.cluster().secret().isPresent() ? "" : belonging.secret().text();
-    return new JoinApi(
+  private Services services(ActorSystem<Void> system) {
+    MetadataMember member = metadata(system);
+    MetadataService metadata = member.service();
+    ClusterMetadata.get(system).provide(metadata);
+    Registration registration =
+        new Registration(member, belonging, self, identity.staticConfig(), disksFailed, starting);
+    LocalReplicas replicas = replicas(system, metadata, registration);
+    NodeLogDirectories used = new NodeLogDirectories(directories, replicas);
+    GroupCoordinator groups =
+        new GroupCoordinator(nodeId, GroupSettings.of(fixedValues), replicas, metadata, clock);
+    ProducerIds producerIds = new ProducerIds(metadata, nodeId, registration::nodeEpoch);
+    PrivateClient nodes =
+        PrivateClient.ofNode(config.security().betweenNodes(), belonging.secret());
+    Duration cutOffTime = MetadataSettings.cutOffTime(config);
+    LeaderLookup lookup =
+        new LeaderLookup(nodeId, metadata, replicas, () -> member.isCutOffFor(cutOffTime));
+    return new Services(
+        member,
+        registration,
+        replicas,
+        used,
+        replication(metadata, replicas),
+        lookup,
+        groups,
+        producerIds,
+        Transactions.of(
+            nodeId,
+            TransactionSettings.of(fixedValues),
+            lookup,
+            replicas,
+            metadata,
+            groups,
+            producerIds,
+            nodes,
+            clock),
+        new SchemaRegistry(nodeId, metadata, replicas, nodes, clock),
+        new NodeReporter(nodeId, metadata, replicas, used, groups, lookup, clock),
+        nodes);
+  }
+
+  private RollCall rollCall(ActorSystem<Void> system, Services services) {
+    return new RollCall(
+        new Whereabouts(belonging.clusterId(), nodeId, clusterAddress(system)),
+        config.cluster().join(),
+        services.member(),
+        services.nodes(),
+        (address, other) -> SameNode.isInUse(address) && SameNode.runsAt(address, other, system));
+  }
+
+  private NodeWatch nodeWatch(Services services, OtherNodes others) {
+    return new NodeWatch(
+        nodeId,
+        services.nodes()::introduce,
+        (gone, nodeEpoch) -> {
+          services.member().gone(gone, nodeEpoch);
+          others.gone(gone, nodeEpoch);
+        });
+  }
+
+  private void register(
+      ActorSystem<Void> system,
+      Registration registration,
+      RollCall rollCall,
+      KafkaListeners kafka) {
+    // An id that this node has chosen another may have chosen, too; and then it knows the others.
+    if (!belonging.isIdChosen()) {
+      rollCall.begin();
+    }
+    try (rollCall) {
+      registration.register(
+          KafkaListeners.endpoints(kafka.settings(), config.cluster().address().host()),
+          clusterAddress(system),
+          directories.mayHaveLostRecords());
+      registration.addUsers(() -> FirstUsers.of(config));
+    }
+  }
+
+  private void serve(ActorSystem<Void> system, Services services, KafkaServer server) {
+    LogRecovery.run(services.replicas(), data, starting);
+    // Not before: what a group appends must find the mark of the last clean stop removed.
+    spawn(system, services.groups().behavior(), "groups");
+    spawn(system, services.transactions().coordinator().behavior(), "transactions");
+    services.registration().unfence();
+    services.producerIds().prefetch();
+    server.start();
+    services.replication().start(server, services.registration()::nodeEpoch);
+    ready.set(true);
+    var _ =
+        system
+            .scheduler()
+            .scheduleWithFixedDelay(
+                Duration.ZERO,
+                Duration.ofMillis(Sample.STEP_MS),
+                () -> services.reporter().sample(server.metrics().connectionsOpen()),
+                system.executionContext());
+  }
+
+  /** Completes with the reason once the cluster has given this life of the node up. */
+  private CompletableFuture<String> watchSelf(ActorSystem<Void> system, Services services) {
+    CompletableFuture<String> givenUp = SelfWatch.start(system, self, services.metadata());
+    LostContact.watch(
+        system,
+        services.member(),
+        services.nodes(),
+        nodeId,
+        services.registration().nodeEpoch(),
+        MetadataSettings.cutOffTime(config),
+        services.replicas()::onCutOff,
+        givenUp);
+    return givenUp;
+  }
+
+  private ReplicaSetLeaders joinSharding(
+      ActorSystem<Void> system, Services services, KafkaListeners kafka) {
+    MetadataService metadata = services.metadata();
+    if (!isAlone()) {
+      WarmUp.begin(kafka.settings().betweenNodes(), services.nodes());
+      ClusterJoiner.start(system, nodeId, metadata);
+    }
+    ReplicaSetLeaders leaders =
+        ReplicaSetLeaders.start(
+            system,
+            nodeId,
+            services.registration()::nodeEpoch,
+            metadata,
+            LeadershipSettings.preferred(config));
+    LoadBalancer.start(
+        system,
+        nodeId,
         metadata,
-        tokens.secret(),
-        clock,
-        cluster -> certificates.admit(cluster.withSecret(secret)),
-        threads.io());
+        services.replicas(),
+        LeadershipSettings.byLoad(config),
+        clusterLoad);
+    return leaders;
+  }
+
+  private HttpNode httpNode(
+      Services services, NodeAccess access, List<ApiHandler> apis, KafkaServer server) {
+    Authorizer authorizer = access.guard().authorizer();
+    return new HttpNode(
+        belonging.clusterId().toString(),
+        identity,
+        config.listeners().ofClients().name(),
+        services.metadata(),
+        services.replicas(),
+        apis,
+        authorizer,
+        SaslSettings.ofHttp(config, !authorizer.equals(Authorizer.NONE), access.credentials()),
+        SaslSettings.isLoginRequired(config),
+        HttpPortSettings.advertised(config),
+        () -> {
+          LocalReplicas.Progress progress = services.replicas().openingProgress();
+          return new HttpNode.Readiness(ready.get(), progress.opened(), progress.all());
+        },
+        server::metrics,
+        () -> LoadInfo.of(services.metadata().image(), clusterLoad.bySet()),
+        services.schemas()::store,
+        services.reporter(),
+        services.nodes(),
+        clock);
   }
 
   private void watchDisks(ActorSystem<Void> system) {
@@ -578,63 +533,6 @@ final class NodeStarter {
             clock);
     replication.limit(NodeSettings.rates(fixedValues));
     return replication;
-  }
-
-  private HttpNode httpNode(
-      MetadataService metadata,
-      LocalReplicas replicas,
-      List<ApiHandler> apis,
-      Authorizer authorizer,
-      Credentials credentials,
-      SchemaRegistry schemas,
-      PrivateClient nodes,
-      NodeReporter reporter,
-      KafkaServer server,
-      AtomicBoolean ready) {
-    return new HttpNode(
-        belonging.clusterId().toString(),
-        identity,
-        config.listeners().ofClients().name(),
-        metadata,
-        replicas,
-        apis,
-        authorizer,
-        SaslSettings.ofHttp(config, !authorizer.equals(Authorizer.NONE), credentials),
-        SaslSettings.isLoginRequired(config),
-        HttpPortSettings.advertised(config),
-        () -> {
-          LocalReplicas.Progress progress = replicas.openingProgress();
-          return new HttpNode.Readiness(ready.get(), progress.opened(), progress.all());
-        },
-        server::metrics,
-        () -> LoadInfo.of(metadata.image(), clusterLoad.bySet()),
-        schemas::store,
-        reporter,
-        nodes,
-        clock);
-  }
-
-  private void watchCertificates(ActorSystem<Void> system) {
-    if (config.security().hasCertificates()) {
-      var _ =
-          system
-              .scheduler()
-              .scheduleWithFixedDelay(
-                  CERTIFICATE_INTERVAL,
-                  CERTIFICATE_INTERVAL,
-                  () -> threads.io().execute(config.security()::renew),
-                  system.executionContext());
-    }
-    if (config.isSecured()) {
-      var _ =
-          system
-              .scheduler()
-              .scheduleWithFixedDelay(
-                  RENEWAL_INTERVAL,
-                  RENEWAL_INTERVAL,
-                  () -> threads.io().execute(() -> Securing.renew(config)),
-                  system.executionContext());
-    }
   }
 
   private DynamicSettings dynamicSettings(

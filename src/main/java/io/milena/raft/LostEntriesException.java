@@ -8,7 +8,10 @@ package io.milena.raft;
 public final class LostEntriesException extends RuntimeException {
   private static final long serialVersionUID = 1;
 
-  LostEntriesException(long expectedIndex, LogPosition last) {
+  /**
+   * @param expectedIndex up to which the leader was told that the log reaches
+   */
+  public LostEntriesException(long expectedIndex, LogPosition last) {
     super(
         "the metadata log of this node ends at entry "
             + last.index()

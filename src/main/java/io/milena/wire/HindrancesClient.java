@@ -1,6 +1,6 @@
 package io.milena.wire;
 
-import io.milena.cluster.Hindrance;
+import io.milena.cluster.trouble.Hindrance;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
 import io.milena.quota.QuotaUse;

@@ -1,9 +1,9 @@
 package io.milena.connect;
 
-import io.milena.NodeJvm;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.NodeJvm;
 import io.milena.pipeline.WorkerDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -32,7 +32,9 @@ public record Scripts(Map<String, String> environment) {
                 "MILENA_BUILD",
                 "off",
                 "MILENA_AOT",
-                "off", "MILENA_OPTS", String.join(" ", NodeJvm.flags())));
+                "off",
+                "MILENA_OPTS",
+                String.join(" ", NodeJvm.flags())));
     builder.environment().putAll(environment);
     Process process = builder.start();
     String said = new String(process.getInputStream().readAllBytes(), UTF_8);

@@ -24,7 +24,7 @@ import org.apache.kafka.common.protocol.Errors;
 /**
  * The real rules of the metadata group without Raft: decided and applied at once, for all nodes.
  */
-final class SharedMetadata implements MetadataService {
+public final class SharedMetadata implements MetadataService {
 
   private final List<MetadataListener> listeners = new ArrayList<>();
   private final DecisionContext context = new DecisionContext(Map.of(), Uuid::randomUuid);
@@ -52,7 +52,7 @@ final class SharedMetadata implements MetadataService {
     }
   }
 
-  synchronized void apply(List<MetadataRecord> records) {
+  public synchronized void apply(List<MetadataRecord> records) {
     if (!records.isEmpty()) {
       MetadataReplay.Applied applied =
           MetadataReplay.apply(image, image.appliedIndex() + 1, records);
@@ -65,7 +65,7 @@ final class SharedMetadata implements MetadataService {
     return submit(command).toCompletableFuture().join();
   }
 
-  void register(MemberIdentity member) {
+  public void register(MemberIdentity member) {
     decided(
         new MetadataCommand.RegisterNode(
             member.nodeId(),
@@ -81,29 +81,29 @@ final class SharedMetadata implements MetadataService {
             0));
   }
 
-  void start(MemberIdentity member) {
+  public void start(MemberIdentity member) {
     register(member);
     unfence(member.nodeId());
   }
 
-  void unfence(int node) {
+  public void unfence(int node) {
     require(decided(new MetadataCommand.UnfenceNode(node, nodeEpoch(node))));
   }
 
-  void fence(int node) {
+  public void fence(int node) {
     require(decided(new MetadataCommand.FenceNode(node, nodeEpoch(node))));
   }
 
-  void beginShutdown(int node) {
+  public void beginShutdown(int node) {
     require(decided(new MetadataCommand.BeginShutdown(node, nodeEpoch(node))));
   }
 
-  long nodeEpoch(int node) {
+  public long nodeEpoch(int node) {
     return image.nodes().get(node).nodeEpoch();
   }
 
   /** Creates a topic of one partition with these replicas, and returns its set's id. */
-  int createTopic(String name, Integer... replicas) {
+  public int createTopic(String name, Integer... replicas) {
     MetadataReply.TopicCreated created =
         decided(
                 new MetadataCommand.CreateTopics(
@@ -119,7 +119,7 @@ final class SharedMetadata implements MetadataService {
     return image.topic(name).partitions().getFirst().replicaSetId();
   }
 
-  ReplicaSetImage set(int id) {
+  public ReplicaSetImage set(int id) {
     return image.replicaSets().get(id);
   }
 

@@ -76,7 +76,8 @@ class HttpLoginsTest {
   @Test
   void nothingButHealthAndTheConsolesFilesIsServedWithoutALogin() throws Exception {
     List<String> open =
-        List.of("GET /", "GET /health/live", "GET /health/ready", "GET /openapi.json");
+        List.of(
+            "GET /", "GET /health", "GET /health/live", "GET /health/ready", "GET /openapi.json");
     for (String each : node.node().httpEndpoints()) {
       String[] parts = each.split(" ");
       HttpResponse<String> answer =

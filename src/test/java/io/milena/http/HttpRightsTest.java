@@ -53,6 +53,7 @@ class HttpRightsTest {
   private static final String TABLE =
       """
       GET /                                                   | | | OPEN
+      GET /health                                             | | | OPEN
       GET /health/live                                        | | | OPEN
       GET /health/ready                                       | | | OPEN
       GET /openapi.json                                       | | | OPEN

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.milena.SmallDisk;
-import io.milena.cluster.Hindrance;
+import io.milena.cluster.trouble.Hindrance;
 import io.milena.wire.PrivateClient;
 import io.milena.wire.handler.PrivateApi;
 import io.milena.wire.handler.nodes.HindrancesApi;

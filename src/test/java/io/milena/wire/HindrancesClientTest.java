@@ -2,7 +2,7 @@ package io.milena.wire;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.cluster.Hindrance;
+import io.milena.cluster.trouble.Hindrance;
 import io.milena.wire.handler.PrivateApi;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;

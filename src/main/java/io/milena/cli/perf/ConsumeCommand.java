@@ -5,7 +5,7 @@ import io.milena.cli.Connection;
 import io.milena.cli.ExitCode;
 import io.milena.cli.Failures;
 import io.milena.cli.Output;
-import io.milena.cli.ReadPlan;
+import io.milena.cli.records.ReadPlan;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

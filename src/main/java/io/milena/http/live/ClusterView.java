@@ -2,7 +2,7 @@ package io.milena.http.live;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.milena.cluster.NodeState;
+import io.milena.cluster.trouble.NodeState;
 import io.milena.http.Answers;
 import io.milena.http.Client;
 import io.milena.http.Exchange;

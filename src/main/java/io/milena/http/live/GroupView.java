@@ -2,7 +2,7 @@ package io.milena.http.live;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.milena.cluster.Trouble;
+import io.milena.cluster.trouble.Trouble;
 import io.milena.group.CommittedOffset;
 import io.milena.group.GroupStatus;
 import io.milena.group.GroupStatus.MemberStatus;

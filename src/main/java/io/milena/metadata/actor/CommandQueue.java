@@ -4,7 +4,7 @@ import io.milena.metadata.actor.MetadataGroup.Answered;
 import io.milena.metadata.actor.MetadataGroup.Request;
 import io.milena.metadata.actor.MetadataGroup.Unavailable;
 import io.milena.raft.HardState;
-import io.milena.raft.RaftCore;
+import io.milena.raft.core.RaftCore;
 import java.util.ArrayDeque;
 import java.util.List;
 

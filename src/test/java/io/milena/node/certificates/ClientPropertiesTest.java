@@ -3,12 +3,11 @@ package io.milena.node.certificates;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.milena.security.ClusterSecret;
 import java.io.Reader;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.Properties;
-import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigException;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -26,7 +25,8 @@ class ClientPropertiesTest {
 
   @BeforeEach
   void write() throws Exception {
-    ClientProperties.write(data, new ClusterSecret("secret", Uuid.randomUuid()));
+    new NodeCertificates(data).found("cluster", Instant.now());
+    ClientProperties.write(data);
     try (Reader reader = Files.newBufferedReader(data.resolve(ClientProperties.NAME))) {
       written.load(reader);
     }

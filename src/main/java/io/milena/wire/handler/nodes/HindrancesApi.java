@@ -1,6 +1,6 @@
 package io.milena.wire.handler.nodes;
 
-import io.milena.cluster.Hindrance;
+import io.milena.cluster.trouble.Hindrance;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaDirectory;
 import io.milena.replication.ReplicaRole;

@@ -2,7 +2,7 @@ package io.milena.wire.handler.nodes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.cluster.Hindrance;
+import io.milena.cluster.trouble.Hindrance;
 import io.milena.log.segment.LogView;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaDirectory;

@@ -1,0 +1,68 @@
+package io.milena.cli.records;
+
+import io.milena.cli.CliException;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lines as bytes, so that records hold what the input held, whether that is text in UTF-8 or not. A
+ * line ends with LF or CR LF; the last one need not.
+ */
+final class InputLines {
+
+  /** Far above what brokers take; without it a file without line ends would use up all memory. */
+  static final int LINE_MAX_BYTES = 32 * 1024 * 1024;
+
+  private static final int BUFFER_BYTES = 64 * 1024;
+
+  private final InputStream in;
+  private final byte[] buffer = new byte[BUFFER_BYTES];
+  private final ByteArrayOutputStream line = new ByteArrayOutputStream();
+  private int next;
+  private int end;
+
+  InputLines(InputStream in) {
+    this.in = in;
+  }
+
+  /**
+   * The next line without its end; null at the end of the input.
+   *
+   * @throws CliException for a line that is longer than {@link #LINE_MAX_BYTES}
+   */
+  byte @Nullable [] next() throws IOException {
+    line.reset();
+    while (true) {
+      if (next == end) {
+        next = 0;
+        end = in.read(buffer);
+        if (end < 0) {
+          end = 0;
+          return line.size() == 0 ? null : line.toByteArray();
+        }
+      }
+      int from = next;
+      while (next < end && buffer[next] != '\n') {
+        next++;
+      }
+      line.write(buffer, from, next - from);
+      if (line.size() > LINE_MAX_BYTES) {
+        throw CliException.usage(
+            "it is longer than " + LINE_MAX_BYTES + " bytes, which no record may be");
+      }
+      if (next < end) {
+        next++;
+        return withoutReturn(line.toByteArray());
+      }
+    }
+  }
+
+  private static byte[] withoutReturn(byte[] bytes) {
+    int length = bytes.length;
+    return length > 0 && bytes[length - 1] == '\r'
+        ? java.util.Arrays.copyOf(bytes, length - 1)
+        : bytes;
+  }
+}

@@ -1,0 +1,184 @@
+package io.milena.cluster.fencing;
+
+import io.milena.metadata.command.MetadataService.MetadataListener;
+import io.milena.metadata.image.MetadataDelta;
+import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.NodeImage;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Notices at once when another node's process ends: holds an idle connection to the Kafka listener
+ * of every other live node, and when it breaks and a new one is refused, the process is gone for
+ * certain. What cannot be reached for another reason is not: the metadata leader's silence timeout
+ * decides about that.
+ *
+ * <p>A virtual thread for each node, which sleeps in a read of its socket.
+ */
+public final class NodeWatch implements MetadataListener, AutoCloseable {
+
+  private static final int CONNECT_TIMEOUT_MS = 1_000;
+
+  /** A process that ends may take connections for a moment longer than it keeps them. */
+  private static final int QUICK_RETRIES = 10;
+
+  private static final long QUICK_RETRY_MS = 20;
+  private static final long RETRY_MS = 1_000;
+
+  /** Who is told of processes that have ended. */
+  @FunctionalInterface
+  public interface GoneListener {
+
+    /**
+     * A node's process has ended.
+     *
+     * @param nodeEpoch of the life that it was: the next one may have been registered meanwhile
+     */
+    void onGone(int nodeId, long nodeEpoch);
+  }
+
+  /** Says who this node is, and finds out who the other is. */
+  @FunctionalInterface
+  public interface Introduction {
+
+    /**
+     * Does so on a socket that has just been connected; blocks.
+     *
+     * @return what to read from then on
+     */
+    Socket secure(Socket connected, InetSocketAddress node, int timeoutMs) throws IOException;
+  }
+
+  private final int self;
+  private final Introduction introduction;
+  private final GoneListener listener;
+  private final Map<Integer, Watched> watched = new HashMap<>();
+  private boolean closed;
+
+  /**
+   * @param introduction what the listeners between nodes ask for: they would end the connection
+   * @param listener told once for each life of a node, on another thread
+   */
+  public NodeWatch(int self, Introduction introduction, GoneListener listener) {
+    this.self = self;
+    this.introduction = introduction;
+    this.listener = listener;
+  }
+
+  @Override
+  public synchronized void onImage(MetadataDelta delta, MetadataImage image) {
+    for (int nodeId : delta.nodes()) {
+      NodeImage node = liveOther(image, nodeId);
+      Watched before = watched.get(nodeId);
+      if (before != null && node != null && before.nodeEpoch == node.nodeEpoch()) {
+        continue;
+      }
+      if (before != null) {
+        watched.remove(nodeId);
+        before.end();
+      }
+      if (node != null) {
+        Watched begun = new Watched(node);
+        watched.put(nodeId, begun);
+        Thread.ofVirtual().name("milena-watch-" + nodeId).start(begun::run);
+      }
+    }
+  }
+
+  private @Nullable NodeImage liveOther(MetadataImage image, int nodeId) {
+    NodeImage node = image.nodes().get(nodeId);
+    return node == null || node.fenced() || nodeId == self || closed ? null : node;
+  }
+
+  @Override
+  public synchronized void close() {
+    closed = true;
+    watched.values().forEach(Watched::end);
+    watched.clear();
+  }
+
+  /** One life of a node. */
+  private final class Watched {
+
+    private final int nodeId;
+    private final long nodeEpoch;
+    private final String host;
+    private final int port;
+    private volatile boolean ended;
+    private volatile @Nullable Socket open;
+
+    Watched(NodeImage node) {
+      nodeId = node.id();
+      nodeEpoch = node.nodeEpoch();
+      host = node.endpointForNodes().host();
+      port = node.endpointForNodes().port();
+    }
+
+    void end() {
+      ended = true;
+      Socket socket = open;
+      if (socket != null) {
+        closeQuietly(socket);
+      }
+    }
+
+    void run() {
+      boolean wasConnected = false;
+      int retries = 0;
+      while (!ended) {
+        long begunNanos = System.nanoTime();
+        try (Socket socket = new Socket()) {
+          open = socket;
+          InetSocketAddress node = new InetSocketAddress(host, port);
+          socket.connect(node, CONNECT_TIMEOUT_MS);
+          wasConnected = true;
+          awaitEnd(introduction.secure(socket, node, CONNECT_TIMEOUT_MS));
+        } catch (ConnectException failure) {
+          if (wasConnected && isRefused(failure) && !ended) {
+            listener.onGone(nodeId, nodeEpoch);
+            return;
+          }
+        } catch (IOException unreachable) {
+          // The silence timeout is for that.
+        }
+        boolean lasted = System.nanoTime() - begunNanos > TimeUnit.SECONDS.toNanos(1);
+        retries = lasted && wasConnected ? 0 : retries + 1;
+        if (retries > 0) {
+          pause(retries > QUICK_RETRIES ? RETRY_MS : QUICK_RETRY_MS);
+        }
+      }
+    }
+
+    private void awaitEnd(Socket socket) throws IOException {
+      while (!ended && socket.getInputStream().read() >= 0) {
+        // A node says nothing unasked.
+      }
+    }
+  }
+
+  private static boolean isRefused(ConnectException failure) {
+    return String.valueOf(failure.getMessage()).contains("refused");
+  }
+
+  private static void pause(long millis) {
+    try {
+      Thread.sleep(millis);
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private static void closeQuietly(Socket socket) {
+    try {
+      socket.close();
+    } catch (IOException ignored) {
+      // It is of no use any more either way.
+    }
+  }
+}

@@ -1,0 +1,65 @@
+package io.milena.cluster.runtime;
+
+import akka.actor.ExtendedActorSystem;
+import akka.serialization.SerializerWithStringManifest;
+import akka.serialization.jackson.JacksonCborSerializer;
+import java.io.NotSerializableException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Akka's serializer {@code jackson-cbor}, made when it is first needed. Akka makes all serializers
+ * when it starts, and Jackson's are a tenth of the work of that; a node that is alone needs none.
+ */
+public final class LazyJacksonSerializer extends SerializerWithStringManifest {
+
+  private final ExtendedActorSystem system;
+  private final String name;
+  private final int identifier;
+  private volatile @Nullable JacksonCborSerializer made;
+
+  /**
+   * Akka's constructor.
+   *
+   * @param name of the serializer in Akka's configuration
+   */
+  public LazyJacksonSerializer(ExtendedActorSystem system, String name) {
+    this.system = system;
+    this.name = name;
+    this.identifier =
+        system.settings().config().getInt("akka.actor.serialization-identifiers." + name);
+  }
+
+  @Override
+  public int identifier() {
+    return identifier;
+  }
+
+  @Override
+  public String manifest(Object object) {
+    return jackson().manifest(object);
+  }
+
+  @Override
+  public byte[] toBinary(Object object) {
+    return jackson().toBinary(object);
+  }
+
+  @Override
+  public Object fromBinary(byte[] bytes, String manifest) throws NotSerializableException {
+    return jackson().fromBinary(bytes, manifest);
+  }
+
+  private JacksonCborSerializer jackson() {
+    JacksonCborSerializer serializer = made;
+    if (serializer == null) {
+      synchronized (this) {
+        serializer = made;
+        if (serializer == null) {
+          serializer = new JacksonCborSerializer(system, name);
+          made = serializer;
+        }
+      }
+    }
+    return serializer;
+  }
+}

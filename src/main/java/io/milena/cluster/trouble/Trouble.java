@@ -1,0 +1,287 @@
+package io.milena.cluster.trouble;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What keeps some partitions of a topic from advancing, or from being safe. Partitions of a topic
+ * that are kept back alike are one trouble.
+ *
+ * @param partitions their numbers, ascending
+ * @param state of the first of them, which stands for all
+ * @param minInSync {@code min.insync.replicas} of the topic
+ * @param reason in plain words: which replica is missing, and what that means
+ */
+public record Trouble(
+    Kind kind,
+    String topic,
+    List<Integer> partitions,
+    PartitionState state,
+    int minInSync,
+    String reason) {
+
+  /** From the worst to the mildest. */
+  public enum Kind {
+    NO_LEADER,
+    /** The leader's disk is. */
+    DISK_FULL,
+    BELOW_MIN_IN_SYNC,
+    /** The high watermark stands still, as an in-sync replica does not follow. */
+    HELD_BACK,
+    UNDER_REPLICATED;
+
+    @Override
+    public String toString() {
+      return name().toLowerCase(Locale.ROOT).replace('_', ' ');
+    }
+  }
+
+  public Trouble {
+    partitions = List.copyOf(partitions);
+  }
+
+  /**
+   * Finds what is wrong.
+   *
+   * @param nodes the state of every node that the cluster knows
+   * @param minInSync by topic; 1 where it is not known
+   * @param hindrances what the nodes themselves say
+   * @return the worst first, in the order of the partitions
+   */
+  public static List<Trouble> find(
+      List<PartitionState> partitions,
+      Map<Integer, NodeState> nodes,
+      Map<String, Integer> minInSync,
+      List<Hindrance> hindrances) {
+    record Alike(
+        Kind kind,
+        String topic,
+        int leader,
+        Set<Integer> inSync,
+        Set<Integer> missing,
+        List<Integer> waitsFor) {}
+    Map<Alike, List<PartitionState>> found = new LinkedHashMap<>();
+    Nodes known = new Nodes(nodes, hindrances);
+    for (PartitionState partition : partitions) {
+      Hindrance hindrance = known.ofLeader(partition);
+      Kind kind = kind(partition, minInSync.getOrDefault(partition.topic(), 1), hindrance);
+      if (kind != null) {
+        found
+            .computeIfAbsent(
+                new Alike(
+                    kind,
+                    partition.topic(),
+                    kind == Kind.DISK_FULL ? partition.leader() : PartitionState.NO_LEADER,
+                    Set.copyOf(partition.inSync()),
+                    Set.copyOf(partition.missing()),
+                    kind == Kind.HELD_BACK ? hindrance.waitsFor() : List.of()),
+                _ -> new ArrayList<>())
+            .add(partition);
+      }
+    }
+    return found.entrySet().stream()
+        .map(entry -> {
+          PartitionState first = entry.getValue().getFirst();
+          int min = minInSync.getOrDefault(first.topic(), 1);
+          return new Trouble(
+              entry.getKey().kind(),
+              first.topic(),
+              entry.getValue().stream().map(PartitionState::partition).sorted().toList(),
+              first,
+              min,
+              reason(entry.getKey().kind(), first, known, min));
+        })
+        .sorted((left, right) -> left.kind().compareTo(right.kind()))
+        .toList();
+  }
+
+  private static @Nullable Kind kind(PartitionState partition, int min, Hindrance hindrance) {
+    if (!partition.hasLeader()) {
+      return Kind.NO_LEADER;
+    } else if (hindrance.withoutSpace()) {
+      return Kind.DISK_FULL;
+    } else if (partition.inSync().size() < Math.min(min, partition.replicas().size())) {
+      return Kind.BELOW_MIN_IN_SYNC;
+    } else if (!hindrance.waitsFor().isEmpty()) {
+      return Kind.HELD_BACK;
+    }
+    return partition.missing().isEmpty() ? null : Kind.UNDER_REPLICATED;
+  }
+
+  /** What is known of the nodes. */
+  private record Nodes(
+      Map<Integer, NodeState> states,
+      Map<Replica, Hindrance> hindrances,
+      Set<Integer> withoutSpace) {
+
+    private record Replica(int node, String topic, int partition) {}
+
+    Nodes(Map<Integer, NodeState> states, List<Hindrance> told) {
+      this(states, new HashMap<>(), new HashSet<>());
+      for (Hindrance each : told) {
+        hindrances.putIfAbsent(new Replica(each.node(), each.topic(), each.partition()), each);
+        if (each.withoutSpace()) {
+          withoutSpace.add(each.node());
+        }
+      }
+    }
+
+    Hindrance ofLeader(PartitionState partition) {
+      return hindrances.getOrDefault(
+          new Replica(partition.leader(), partition.topic(), partition.partition()),
+          new Hindrance(
+              partition.leader(), partition.topic(), partition.partition(), false, List.of()));
+    }
+
+    boolean isWithoutSpace(int node) {
+      return withoutSpace.contains(node);
+    }
+
+    String asMissing(int node) {
+      return "node "
+          + node
+          + " "
+          + (isWithoutSpace(node)
+              ? "has a full disk, and comes back once there is space"
+              : state(states, node).asMissingReplica());
+    }
+  }
+
+  private static String reason(Kind kind, PartitionState partition, Nodes nodes, int minInSync) {
+    return switch (kind) {
+      case NO_LEADER -> whyNoLeader(partition, nodes.states());
+      case DISK_FULL ->
+          ("nothing is written, reads go on: the disk of node %d, which leads, is full. Free some"
+                  + " space or shorten retention; it goes on by itself. Should there be space, the"
+                  + " node has run out of files or memory: its log says of what")
+              .formatted(partition.leader());
+      case HELD_BACK ->
+          "acks=all waits, and consumers see nothing new: "
+              + nodes.ofLeader(partition).waitsFor().stream()
+                  .map(node -> whyWaited(node, partition, nodes))
+                  .collect(Collectors.joining(", "))
+              + (partition.missing().isEmpty() ? "" : "; " + whyMissing(partition, nodes));
+      case BELOW_MIN_IN_SYNC ->
+          "acks=all is refused: in sync %s %s, min.insync.replicas is %d; %s"
+              .formatted(
+                  partition.inSync().size() == 1 ? "is only" : "are only",
+                  nodes(partition.inSync()),
+                  minInSync,
+                  whyMissing(partition, nodes));
+      case UNDER_REPLICATED ->
+          "advances with %d of %d replicas in sync; %s"
+              .formatted(
+                  partition.inSync().size(),
+                  partition.replicas().size(),
+                  whyMissing(partition, nodes));
+    };
+  }
+
+  private static String whyNoLeader(PartitionState partition, Map<Integer, NodeState> nodes) {
+    Set<Integer> complete = new LinkedHashSet<>(partition.inSync());
+    complete.addAll(partition.eligible());
+    if (complete.isEmpty()) {
+      return "nothing is read or written: no replica is known to have all records. With the topic's"
+          + " unclean.leader.election.enable=true another leads, and what it misses is lost";
+    }
+    List<Integer> live =
+        complete.stream().filter(node -> state(nodes, node) == NodeState.LIVE).toList();
+    if (!live.isEmpty()) {
+      return "nothing is read or written: a leader is being chosen, and can be "
+          + nodes(live)
+          + ", unless its log is offline there";
+    }
+    return "nothing is read or written: " + whoIsAwaited(complete, nodes);
+  }
+
+  /** Why there is no leader though an election would have ended by now. */
+  public static String whyStillNoLeader(PartitionState partition, Map<Integer, NodeState> nodes) {
+    Set<Integer> complete = new LinkedHashSet<>(partition.inSync());
+    complete.addAll(partition.eligible());
+    if (complete.isEmpty()) {
+      return "no replica is known to have all records";
+    }
+    List<Integer> live =
+        complete.stream().filter(node -> state(nodes, node) == NodeState.LIVE).toList();
+    return live.isEmpty()
+        ? whoIsAwaited(complete, nodes)
+        : "%s %s, but cannot use %s log of it: what %s logged at %s start says why"
+            .formatted(
+                nodes(live),
+                live.size() == 1 ? "runs" : "run",
+                live.size() == 1 ? "its" : "their",
+                live.size() == 1 ? "it" : "they",
+                live.size() == 1 ? "its" : "their");
+  }
+
+  private static String whoIsAwaited(Set<Integer> complete, Map<Integer, NodeState> nodes) {
+    return "only %s %s all records, and %s; start %s again"
+        .formatted(
+            nodes(complete),
+            complete.size() == 1 ? "has" : "have",
+            complete.stream()
+                .map(node ->
+                    complete.size() == 1
+                        ? "it " + state(nodes, node).asMissingReplica()
+                        : "node " + node + " " + state(nodes, node).asMissingReplica())
+                .collect(Collectors.joining(", ")),
+            complete.size() == 1 ? "it" : "one of them");
+  }
+
+  private static String whyMissing(PartitionState partition, Nodes nodes) {
+    return partition.missing().stream().map(nodes::asMissing).collect(Collectors.joining(", "));
+  }
+
+  private static String whyWaited(int node, PartitionState partition, Nodes nodes) {
+    if (nodes.isWithoutSpace(node)) {
+      return "the disk of node " + node + " is full";
+    }
+    return node == partition.leader()
+        ? "the disk of node " + node + ", which leads, does not take what is flushed"
+        : "node "
+            + node
+            + " is in sync and does not follow; unless it does soon (replica.lag.time.max.ms), the"
+            + " others go on without it, once the metadata group can decide that";
+  }
+
+  private static NodeState state(Map<Integer, NodeState> nodes, int node) {
+    return nodes.getOrDefault(node, NodeState.UNKNOWN);
+  }
+
+  private static String nodes(Iterable<Integer> ids) {
+    List<String> texts = new ArrayList<>();
+    ids.forEach(id -> texts.add(String.valueOf(id)));
+    return (texts.size() == 1 ? "node " : "nodes ") + String.join(", ", texts);
+  }
+
+  /** The partitions' numbers, runs shortened: {@code 0-3,7}. */
+  public String ranges() {
+    return ranges(partitions);
+  }
+
+  /** Ascending numbers, runs shortened. */
+  public static String ranges(List<Integer> partitions) {
+    StringBuilder text = new StringBuilder();
+    for (int i = 0; i < partitions.size(); ) {
+      int last = i;
+      while (last + 1 < partitions.size() && partitions.get(last + 1) == partitions.get(last) + 1) {
+        last++;
+      }
+      text.append(text.isEmpty() ? "" : ",").append(partitions.get(i));
+      if (last > i) {
+        text.append('-').append(partitions.get(last));
+      }
+      i = last + 1;
+    }
+    return text.toString();
+  }
+}

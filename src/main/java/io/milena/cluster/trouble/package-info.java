@@ -1,0 +1,5 @@
+/** Why partitions do not advance, for people. */
+@NullMarked
+package io.milena.cluster.trouble;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,107 @@
+package io.milena.http.port;
+
+import akka.http.javadsl.model.HttpResponse;
+import io.milena.common.IpAddresses;
+import io.milena.http.Answers;
+import io.milena.http.Endpoint;
+import io.milena.http.Exchange;
+import io.milena.http.HttpFailure;
+import io.milena.http.HttpNode;
+import io.milena.security.Explanation;
+import java.net.InetAddress;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.CompletionStage;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.message.DescribeAclsRequestData;
+import org.apache.kafka.common.message.DescribeAclsResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.resource.PatternType;
+import org.apache.kafka.common.resource.Resource;
+import org.apache.kafka.common.resource.ResourceType;
+import org.apache.kafka.common.security.auth.KafkaPrincipal;
+
+/** {@code GET /acls/explain}: why somebody may do something or not, as the command tells it. */
+final class AclEndpoint {
+
+  private final HttpNode node;
+
+  AclEndpoint(HttpNode node) {
+    this.node = node;
+  }
+
+  List<Endpoint> endpoints() {
+    return List.of(new Endpoint("GET", "/acls/explain", this::explain));
+  }
+
+  private CompletionStage<HttpResponse> explain(Exchange exchange) {
+    KafkaPrincipal principal =
+        new KafkaPrincipal(KafkaPrincipal.USER_TYPE, required(exchange, "user"));
+    String operationName = required(exchange, "operation");
+    AclOperation operation =
+        Explanation.operation(operationName)
+            .orElseThrow(
+                () -> HttpFailure.badRequest("there is no operation '" + operationName + "'"));
+    ResourceType type = type(required(exchange, "resource"));
+    String name = type == ResourceType.CLUSTER ? Resource.CLUSTER_NAME : required(exchange, "name");
+    String host = exchange.query("host").orElse("0.0.0.0");
+    if (!IpAddresses.isValid(host)) {
+      throw HttpFailure.badRequest("host is '" + host + "': write an IP address");
+    }
+    // Who may not see the rules is not told about them either.
+    return exchange
+        .apis()
+        .call(ApiKeys.DESCRIBE_ACLS, rulesOf(type, name), DescribeAclsResponseData.class)
+        .thenApply(rules -> {
+          HttpFailure.check(rules.errorCode(), rules.errorMessage());
+          Explanation explanation =
+              Explanation.of(
+                  node.authorizer()
+                      .explain(principal, InetAddress.ofLiteral(host), operation, type, name),
+                  principal,
+                  operation,
+                  type,
+                  name);
+          return Answers.json(
+              200,
+              Answers.object()
+                  .put("allowed", explanation.isAllowed())
+                  .put("reason", explanation.reason())
+                  .put("remedy", explanation.remedy().orElse(null)));
+        });
+  }
+
+  private static String required(Exchange exchange, String name) {
+    return exchange
+        .query(name)
+        .filter(value -> !value.isEmpty())
+        .orElseThrow(() ->
+            HttpFailure.badRequest(
+                "the query lacks "
+                    + name
+                    + ": ask /acls/explain?user=ana&operation=Write&resource=topic&name=orders"));
+  }
+
+  private static ResourceType type(String text) {
+    ResourceType type = ResourceType.fromString(text.toUpperCase(Locale.ROOT).replace('-', '_'));
+    if (type == ResourceType.UNKNOWN || type == ResourceType.ANY) {
+      throw HttpFailure.badRequest(
+          "resource is '"
+              + text
+              + "': say topic, group, transactional-id, delegation-token or cluster");
+    }
+    return type;
+  }
+
+  private static DescribeAclsRequestData rulesOf(ResourceType type, String name) {
+    return new DescribeAclsRequestData()
+        .setResourceTypeFilter(type.code())
+        .setResourceNameFilter(name)
+        .setPatternTypeFilter(PatternType.MATCH.code())
+        .setPrincipalFilter(null)
+        .setHostFilter(null)
+        .setOperation(AclOperation.ANY.code())
+        .setPermissionType(AclPermissionType.ANY.code());
+  }
+}

@@ -1,0 +1,195 @@
+package io.milena.http.port;
+
+import akka.http.javadsl.model.HttpResponse;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.milena.cluster.LoadInfo;
+import io.milena.cluster.trouble.PartitionState;
+import io.milena.cluster.trouble.Trouble;
+import io.milena.http.Answers;
+import io.milena.http.Endpoint;
+import io.milena.http.Exchange;
+import io.milena.http.HttpNode;
+import io.milena.http.KafkaApis;
+import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.NodeImage;
+import io.milena.metadata.image.ReplicaSetImage;
+import io.milena.monitor.PartitionDiagnosis;
+import io.milena.transaction.LongTransaction;
+import io.milena.transaction.ProducerReport;
+import io.milena.wire.HindrancesClient;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.message.DescribeQuorumResponseData;
+import org.apache.kafka.common.message.DescribeQuorumResponseData.ReplicaState;
+
+/**
+ * {@code GET /cluster}: nodes and their load, the metadata group, leaders, and what keeps
+ * partitions back, as {@code milena cluster} shows it.
+ */
+final class ClusterEndpoint {
+
+  private static final double MICROS_A_CORE = 1e6;
+
+  private final HttpNode node;
+
+  ClusterEndpoint(HttpNode node) {
+    this.node = node;
+  }
+
+  List<Endpoint> endpoints() {
+    return List.of(new Endpoint("GET", "/cluster", this::show));
+  }
+
+  private CompletionStage<HttpResponse> show(Exchange exchange) {
+    exchange.client().requireOnCluster(AclOperation.DESCRIBE);
+    KafkaApis apis = exchange.apis();
+    return apis.metadataGroup()
+        .thenCombine(HindrancesClient.askAll(node.nodes(), node.metadata().image()), this::report)
+        .thenCompose(report -> {
+          // As with the command, nodes are asked only when something is amiss.
+          return (report.path("troubles").isEmpty()
+                  ? CompletableFuture.completedFuture(Map.<Integer, List<String>>of())
+                  : DeadLogDirectories.find(apis))
+              .thenApply(dead -> {
+                ArrayNode directories = report.putArray("dead_log_directories");
+                dead.forEach((id, paths) ->
+                    paths.forEach(
+                        path -> directories.addObject().put("node", id).put("path", path)));
+                return Answers.json(200, report);
+              });
+        });
+  }
+
+  private ObjectNode report(
+      DescribeQuorumResponseData.PartitionData group, HindrancesClient.Told told) {
+    MetadataImage image = node.metadata().image();
+    LoadInfo load = node.load().get();
+    List<PartitionState> partitions = partitions(image);
+    ObjectNode report = Answers.object().put("cluster_id", node.clusterId());
+    ObjectNode metadata =
+        report
+            .putObject("metadata")
+            .put("leader", group.leaderId())
+            .put("epoch", group.leaderEpoch())
+            .put("committed_index", group.highWatermark());
+    members(metadata.putArray("voters"), group.currentVoters());
+    members(metadata.putArray("observers"), group.observers());
+    ArrayNode nodes = report.putArray("nodes");
+    image.nodes().values().stream()
+        .sorted(Comparator.comparingInt(NodeImage::id))
+        .forEach(each ->
+            nodes.add(
+                node(each, node.listener(), partitions, load)
+                    .put("silent", told.silent().contains(each.id()))));
+    report
+        .put("topics", image.topicsById().size())
+        .put("partitions", partitions.size())
+        .put("partitions_without_leader", count(partitions, each -> !each.hasLeader()))
+        .put("partitions_under_replicated", count(partitions, each -> !each.missing().isEmpty()));
+    ArrayNode troubles = report.putArray("troubles");
+    new PartitionDiagnosis(image, node.identity().staticConfig(), told.hindrances())
+        .troubles(image.topicsByName().values())
+        .forEach(trouble -> troubles.add(trouble(trouble)));
+    report.put("long_transactions_count", told.transactions().size());
+    ArrayNode transactions = report.putArray("long_transactions");
+    told.transactions().stream()
+        .limit(LongTransaction.SHOWN_MAX)
+        .forEach(each -> transactions.add(transaction(each)));
+    ArrayNode placed = report.putArray("placed_by_load");
+    load.placed().forEach(set -> placed.add(placed(set)));
+    return report;
+  }
+
+  private static void members(ArrayNode array, Collection<ReplicaState> members) {
+    members.forEach(member ->
+        array
+            .addObject()
+            .put("node", member.replicaId())
+            .put("log_end_index", member.logEndOffset()));
+  }
+
+  private static ObjectNode node(
+      NodeImage node, String listener, List<PartitionState> partitions, LoadInfo load) {
+    int id = node.id();
+    ObjectNode answer = Answers.object().put("node", id);
+    NodeImage.Endpoint endpoint = node.endpoint(listener);
+    if (endpoint != null) {
+      answer.put("address", endpoint.host() + ":" + endpoint.port());
+    }
+    Long micros = load.byNode().get(id);
+    return answer
+        .put("rack", node.rack().orElse(null))
+        .put("fenced", node.fenced())
+        .put("load_cores", micros == null ? null : Double.valueOf(micros / MICROS_A_CORE))
+        .put("leads", count(partitions, each -> each.leader() == id))
+        .put("preferred", count(partitions, each -> each.replicas().indexOf(id) == 0))
+        .put("replicas", count(partitions, each -> each.replicas().contains(id)))
+        .put("in_sync", count(partitions, each -> each.inSync().contains(id)));
+  }
+
+  private static long count(List<PartitionState> partitions, Predicate<PartitionState> which) {
+    return partitions.stream().filter(which).count();
+  }
+
+  private static List<PartitionState> partitions(MetadataImage image) {
+    return image.topicsByName().values().stream()
+        .flatMap(topic ->
+            topic.partitions().stream()
+                .map(partition -> {
+                  ReplicaSetImage set = image.replicaSetOf(partition);
+                  return new PartitionState(
+                      topic.name(),
+                      partition.partition(),
+                      set.leader(),
+                      set.replicas(),
+                      set.isr(),
+                      set.elr());
+                }))
+        .sorted(
+            Comparator.comparing(PartitionState::topic).thenComparingInt(PartitionState::partition))
+        .toList();
+  }
+
+  private static ObjectNode trouble(Trouble trouble) {
+    ObjectNode answer =
+        Answers.object().put("kind", trouble.kind().toString()).put("topic", trouble.topic());
+    trouble.partitions().forEach(answer.putArray("partitions")::add);
+    trouble.state().replicas().forEach(answer.putArray("replicas")::add);
+    trouble.state().inSync().forEach(answer.putArray("in_sync")::add);
+    trouble.state().missing().forEach(answer.putArray("missing")::add);
+    return answer.put("min_in_sync", trouble.minInSync()).put("reason", trouble.reason());
+  }
+
+  private static ObjectNode transaction(LongTransaction transaction) {
+    ProducerReport.Client client = transaction.client();
+    ObjectNode answer =
+        Answers.object()
+            .put("transactional_id", transaction.transactionalId())
+            .put("hanging", transaction.isHanging())
+            .put("producer_id", transaction.producerId())
+            .put("producer_epoch", transaction.epoch())
+            .put("client_id", client == null ? null : client.id())
+            .put("client_host", client == null ? null : client.host())
+            .put("since", Instant.ofEpochMilli(transaction.sinceMs()).toString())
+            .put("partitions_count", transaction.partitions().size());
+    transaction.firstPartitions().forEach(answer.putArray("partitions")::add);
+    return answer.put("reason", transaction.reason());
+  }
+
+  private static ObjectNode placed(LoadInfo.PlacedSet set) {
+    return Answers.object()
+        .put("partitions", set.partitions())
+        .put("preferred_leader", set.preferredLeader())
+        .put("placed_leader", set.placedLeader())
+        .put("leader", set.leader())
+        .put("load_cores", set.load() / MICROS_A_CORE);
+  }
+}

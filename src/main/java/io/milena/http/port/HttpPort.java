@@ -1,0 +1,261 @@
+package io.milena.http.port;
+
+import akka.NotUsed;
+import akka.actor.typed.ActorSystem;
+import akka.http.javadsl.Http;
+import akka.http.javadsl.model.HttpRequest;
+import akka.http.javadsl.model.HttpResponse;
+import akka.http.javadsl.settings.ServerSettings;
+import akka.stream.ActorAttributes;
+import akka.stream.Materializer;
+import akka.stream.SystemMaterializer;
+import akka.stream.TLSProtocol.SslTlsInbound;
+import akka.stream.TLSProtocol.SslTlsOutbound;
+import akka.stream.javadsl.BidiFlow;
+import akka.stream.javadsl.Flow;
+import akka.stream.javadsl.TLSPlacebo;
+import akka.util.ByteString;
+import io.milena.http.Bodies;
+import io.milena.http.Endpoint;
+import io.milena.http.HttpFailure;
+import io.milena.http.HttpNode;
+import io.milena.http.HttpSettings;
+import io.milena.http.KafkaApis;
+import io.milena.http.OpenApi;
+import io.milena.http.Partitions;
+import io.milena.http.console.ConsoleEndpoints;
+import io.milena.http.group.GroupMembers;
+import io.milena.http.group.Groups;
+import io.milena.http.live.LiveEndpoints;
+import io.milena.http.login.HostNames;
+import io.milena.http.login.HttpLogins;
+import io.milena.http.login.UserEndpoints;
+import io.milena.http.metrics.NodeMetrics;
+import io.milena.http.peer.HttpAddresses;
+import io.milena.http.pipelines.PipelineEndpoints;
+import io.milena.http.produce.ProduceSocket;
+import io.milena.http.produce.RecordProducer;
+import io.milena.http.produce.Topics;
+import io.milena.http.produce.Transactions;
+import io.milena.http.records.RecordEndpoints;
+import io.milena.http.rest.AclsV3;
+import io.milena.http.rest.ClusterV3;
+import io.milena.http.rest.ConfigsV3;
+import io.milena.http.rest.ConsumersV2;
+import io.milena.http.rest.GroupAdminV3;
+import io.milena.http.rest.GroupsV3;
+import io.milena.http.rest.LeadersV3;
+import io.milena.http.rest.PartitionsV3;
+import io.milena.http.rest.ReassignmentsV3;
+import io.milena.http.rest.RecordsV3;
+import io.milena.http.rest.TopicsV2;
+import io.milena.http.schema.RecordDecoder;
+import io.milena.http.schema.SchemaEndpoints;
+import io.milena.http.segments.SegmentEndpoints;
+import io.milena.http.stream.Feeds;
+import io.milena.http.stream.RemoteFeeds;
+import io.milena.http.stream.StreamEndpoints;
+import io.milena.http.stream.ViewHub;
+import io.milena.http.transport.HttpLoop;
+import io.milena.http.transport.HttpSocket;
+import io.milena.http.transport.ListeningSocket;
+import io.milena.http.transport.SocketStage;
+import io.milena.wire.PeerLog;
+import io.milena.wire.peer.PeerCalls;
+import io.milena.wire.schema.SchemaStore;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.apache.kafka.common.security.auth.KafkaPrincipal;
+import scala.concurrent.ExecutionContextExecutor;
+
+/**
+ * The HTTP port of a node: Akka HTTP over our own sockets, so that segment files go out by {@code
+ * transferTo}. docs/http.md says what it serves.
+ */
+public final class HttpPort {
+
+  /** Threads of its own, so that what HTTP does delays nothing else. */
+  private static final String DISPATCHER = "milena.http-dispatcher";
+
+  /** No TLS. What it yields, SessionBytes, is one of the SslTlsInbound that the layer takes. */
+  @SuppressWarnings("unchecked")
+  private static final BidiFlow<SslTlsOutbound, ByteString, ByteString, SslTlsInbound, NotUsed>
+      PLAIN =
+          (BidiFlow<SslTlsOutbound, ByteString, ByteString, SslTlsInbound, NotUsed>)
+              (BidiFlow<SslTlsOutbound, ByteString, ByteString, ?, NotUsed>)
+                  TLSPlacebo.getInstance();
+
+  private static final CompletableFuture<KafkaPrincipal> NOBODY =
+      CompletableFuture.completedFuture(KafkaPrincipal.ANONYMOUS);
+
+  private final HttpLoop loop;
+  private final PeerCalls peers;
+  private final Router router;
+
+  private HttpPort(HttpLoop loop, PeerCalls peers, Router router) {
+
+    this.loop = loop;
+    this.peers = peers;
+    this.router = router;
+  }
+
+  /** Serves a socket that listens. This loads Akka HTTP and all endpoints, which takes a while. */
+  public static HttpPort open(
+      ActorSystem<?> system, ListeningSocket listening, HttpSettings settings, HttpNode node)
+      throws IOException {
+    Materializer materializer = SystemMaterializer.get(system).materializer();
+    ExecutionContextExecutor executor =
+        system.dispatchers().lookup(akka.actor.typed.DispatcherSelector.fromConfig(DISPATCHER));
+    PeerCalls peers = new PeerCalls(node.metadata(), node.nodes());
+    KafkaApis apis =
+        new KafkaApis(
+            node.identity().nodeId(),
+            node.metadata(),
+            peers,
+            node.apis(),
+            executor,
+            system.scheduler(),
+            node.listener());
+    Bodies bodies = new Bodies();
+    Supplier<SchemaStore> schemas = node.schemas();
+    Topics topics = new Topics(node);
+    RecordProducer producer = new RecordProducer(node, apis);
+    GroupMembers members = new GroupMembers(node.metadata(), system.scheduler(), executor);
+    NodeMetrics metrics = new NodeMetrics(node, apis, new Groups(apis));
+    Feeds feeds = new Feeds(node, new ViewHub(executor), new RemoteFeeds(apis, node.metadata()));
+    RecordDecoder decoder = new RecordDecoder(schemas);
+    StreamEndpoints streams = new StreamEndpoints(node, feeds, members, decoder, executor);
+    Partitions partitions = new Partitions(node, new HttpAddresses(node.metadata(), node.nodes()));
+    metrics.streams(streams::open, streams::records);
+    List<Endpoint> endpoints = new ArrayList<>(HealthEndpoints.of(node));
+    endpoints.addAll(OpenApi.endpoints());
+    endpoints.addAll(new ConsoleEndpoints(node, settings.isConsoleReadOnly()).endpoints());
+    endpoints.addAll(metrics.endpoints());
+    List<Endpoint> whenReady =
+        new ArrayList<>(new SegmentEndpoints(partitions, node.clock()).endpoints());
+    whenReady.addAll(streams.endpoints());
+    RecordEndpoints records = new RecordEndpoints(node, feeds, bodies, producer, decoder);
+    whenReady.addAll(records.endpoints());
+    whenReady.addAll(new PipelineEndpoints(node, records.tails(), bodies, producer).endpoints());
+    whenReady.addAll(new LiveEndpoints(node).endpoints());
+    whenReady.addAll(new ProduceSocket(topics, producer, materializer).endpoints());
+    whenReady.addAll(new Transactions(node, apis, bodies, topics, producer).endpoints());
+    whenReady.addAll(new AclEndpoint(node).endpoints());
+    whenReady.addAll(new UserEndpoints(node, bodies).endpoints());
+    // Unlike the REST Proxy: with a misspelt filter it would delete the ACLs of everybody.
+    whenReady.addAll(new AclsV3(node, bodies).endpoints());
+    // Not the resources of the REST Proxy, below: it lets unknown parameters pass.
+    whenReady.replaceAll(QueryParameters::checked);
+    whenReady.addAll(new ClusterEndpoint(node).endpoints());
+    whenReady.addAll(new ClusterV3(node, bodies).endpoints());
+    whenReady.addAll(new PartitionsV3(node).endpoints());
+    whenReady.addAll(new LeadersV3(node).endpoints());
+    whenReady.addAll(new ReassignmentsV3(node, bodies).endpoints());
+    whenReady.addAll(new GroupAdminV3(node, bodies).endpoints());
+    whenReady.addAll(new ConfigsV3(node, bodies).endpoints());
+    whenReady.addAll(new GroupsV3(node).endpoints());
+    whenReady.addAll(new RecordsV3(node, bodies, topics, producer).endpoints());
+    whenReady.addAll(new TopicsV2(node, bodies, topics, producer).endpoints());
+    whenReady.addAll(
+        new ConsumersV2(node, members, bodies, feeds, system.scheduler(), executor).endpoints());
+    whenReady.addAll(new SchemaEndpoints(schemas, bodies, node.clusterId()).endpoints());
+    BooleanSupplier ready = onceReady(node);
+    whenReady.forEach(endpoint -> endpoints.add(onceReady(endpoint, ready)));
+    PeerLog log =
+        new PeerLog(node.clock(), tell -> apis.after(Duration.ofMillis(PeerLog.INTERVAL_MS), tell));
+    HttpLogins logins = new HttpLogins(node.logins(), node.isLoginRequired(), node.clock(), log);
+    Router router =
+        new Router(
+            endpoints,
+            metrics,
+            HostNames.of(settings, listening.address(), node.isLoginRequired()),
+            new Cors(settings.corsOrigins(), logins.areOn()),
+            logins,
+            node.authorizer(),
+            apis,
+            materializer);
+    BidiFlow<HttpResponse, ByteString, ByteString, HttpRequest, NotUsed> layer = layer(system);
+    HttpLoop loop =
+        HttpLoop.on(
+            listening,
+            settings.tls(),
+            log,
+            settings.limits(),
+            node.clock(),
+            executor,
+            socket -> serve(socket, logins, router, layer, materializer));
+    metrics.connections(loop::connections, loop.traffic());
+    loop.start();
+    return new HttpPort(loop, peers, router);
+  }
+
+  /** While logs are being recovered, what needs them is told to come again. */
+  private static Endpoint onceReady(Endpoint endpoint, BooleanSupplier ready) {
+    return new Endpoint(
+        endpoint.method(),
+        endpoint.pattern(),
+        exchange -> {
+          if (!ready.getAsBoolean()) {
+            throw new HttpFailure(503, 503, "the node is starting: see GET /health/ready");
+          }
+          return endpoint.handler().handle(exchange);
+        });
+  }
+
+  /** To ask for it counts the logs that are open: not with each request. */
+  private static BooleanSupplier onceReady(HttpNode node) {
+    AtomicBoolean ready = new AtomicBoolean();
+    return () -> {
+      if (!ready.get() && node.readiness().get().ready()) {
+        ready.set(true);
+      }
+      return ready.get();
+    };
+  }
+
+  private static BidiFlow<HttpResponse, ByteString, ByteString, HttpRequest, NotUsed> layer(
+      ActorSystem<?> system) {
+    BidiFlow<HttpResponse, SslTlsOutbound, SslTlsInbound, HttpRequest, NotUsed> http =
+        Http.get(system).serverLayer(ServerSettings.create(system.settings().config()));
+    return http.atop(PLAIN);
+  }
+
+  private static void serve(
+      HttpSocket socket,
+      HttpLogins logins,
+      Router router,
+      BidiFlow<HttpResponse, ByteString, ByteString, HttpRequest, NotUsed> layer,
+      Materializer materializer) {
+    HttpLogins.OfConnection login = logins.begin(socket);
+    Flow.fromGraph(
+            new RequestStage(
+                request -> Router.isOpen(request) ? NOBODY : login.of(request),
+                (request, principal, connection) ->
+                    router.handle(request, socket, principal, connection),
+                (endless, response) ->
+                    endless.takeOver(socket, response, DISPATCHER, materializer)))
+        .join(layer)
+        .join(Flow.fromGraph(new SocketStage(socket)))
+        .withAttributes(ActorAttributes.dispatcher(DISPATCHER))
+        .run(materializer);
+  }
+
+  /** What it serves, each as {@code METHOD /path}. */
+  public List<String> served() {
+    return router.endpoints().stream()
+        .map(endpoint -> endpoint.method() + " " + endpoint.pattern())
+        .toList();
+  }
+
+  /** Stops listening and ends the connections. */
+  public void stop() {
+    loop.stop();
+    peers.close();
+  }
+}

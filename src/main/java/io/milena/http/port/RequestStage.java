@@ -1,0 +1,167 @@
+package io.milena.http.port;
+
+import akka.http.javadsl.model.HttpRequest;
+import akka.http.javadsl.model.HttpResponse;
+import akka.stream.Attributes;
+import akka.stream.FlowShape;
+import akka.stream.Inlet;
+import akka.stream.Materializer;
+import akka.stream.Outlet;
+import akka.stream.stage.AbstractInHandler;
+import akka.stream.stage.AbstractOutHandler;
+import akka.stream.stage.AsyncCallback;
+import akka.stream.stage.GraphStage;
+import akka.stream.stage.GraphStageLogic;
+import io.milena.http.EndlessAnswer;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.apache.kafka.common.security.auth.KafkaPrincipal;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The requests of a connection, answered one after the other. Handlers run within the connection's
+ * stage, and may run streams of their own there, such as the one that reads a body: that saves them
+ * an actor for each request, and every byte two changes of threads.
+ */
+final class RequestStage extends GraphStage<FlowShape<HttpRequest, HttpResponse>> {
+
+  private static final Logger LOG = LoggerFactory.getLogger(RequestStage.class);
+
+  /** Says who sends a request, before it is handled. */
+  @FunctionalInterface
+  interface Identifying {
+    CompletableFuture<KafkaPrincipal> identify(HttpRequest request);
+  }
+
+  /** Answers a request. The stage that it returns never fails. */
+  @FunctionalInterface
+  interface Handler {
+    /**
+     * @param principal who sends it, or why that is not known
+     * @param materializer runs streams within the connection, until this call returns
+     */
+    CompletionStage<HttpResponse> handle(
+        HttpRequest request,
+        CompletableFuture<KafkaPrincipal> principal,
+        Materializer materializer);
+  }
+
+  /** Takes the connection over for an answer without an end. */
+  @FunctionalInterface
+  interface TakingOver {
+    void takeOver(EndlessAnswer endless, HttpResponse response);
+  }
+
+  private final Identifying identifying;
+  private final Handler handler;
+  private final TakingOver takingOver;
+  private final Inlet<HttpRequest> in = Inlet.create("Requests.in");
+  private final Outlet<HttpResponse> out = Outlet.create("Requests.out");
+
+  RequestStage(Identifying identifying, Handler handler, TakingOver takingOver) {
+    this.identifying = identifying;
+    this.handler = handler;
+    this.takingOver = takingOver;
+  }
+
+  @Override
+  public FlowShape<HttpRequest, HttpResponse> shape() {
+    return FlowShape.of(in, out);
+  }
+
+  @Override
+  public GraphStageLogic createLogic(Attributes attributes) {
+    return new Logic();
+  }
+
+  private static HttpResponse broken(Throwable failure) {
+    LOG.error("a request could not be answered", failure);
+    return HttpResponse.create().withStatus(500);
+  }
+
+  private final class Logic extends GraphStageLogic {
+
+    private @Nullable AsyncCallback<HttpResponse> answers;
+    private @Nullable AsyncCallback<Runnable> tasks;
+    private boolean answering;
+    private boolean takenOver;
+
+    Logic() {
+      super(RequestStage.this.shape());
+      setHandler(
+          in,
+          new AbstractInHandler() {
+            @Override
+            public void onPush() {
+              identify(grab(in));
+            }
+
+            @Override
+            public void onUpstreamFinish() {
+              // Of one that has been taken over the answer is cancelled, too, and that is its end;
+              // the layer takes an end without an answer to be an error.
+              if (!answering && !takenOver) {
+                completeStage();
+              }
+            }
+          });
+      setHandler(
+          out,
+          new AbstractOutHandler() {
+            @Override
+            public void onPull() {
+              if (!isClosed(in)) {
+                pull(in);
+              }
+            }
+          });
+    }
+
+    @Override
+    public void preStart() {
+      answers = createAsyncCallback(this::answer);
+      tasks = createAsyncCallback(Runnable::run);
+    }
+
+    private void identify(HttpRequest request) {
+      answering = true;
+      CompletableFuture<KafkaPrincipal> principal = identifying.identify(request);
+      AsyncCallback<Runnable> later = tasks;
+      if (principal.isDone()) {
+        handle(request, principal);
+      } else if (later != null) {
+        principal.whenComplete((_, _) -> later.invoke(() -> handle(request, principal)));
+      }
+    }
+
+    private void handle(HttpRequest request, CompletableFuture<KafkaPrincipal> principal) {
+      CompletableFuture<HttpResponse> answer =
+          handler
+              .handle(request, principal, subFusingMaterializer())
+              .exceptionally(RequestStage::broken)
+              .toCompletableFuture();
+      AsyncCallback<HttpResponse> later = answers;
+      if (answer.isDone()) {
+        answer(answer.join());
+      } else if (later != null) {
+        answer.thenAccept(later::invoke);
+      }
+    }
+
+    private void answer(HttpResponse response) {
+      answering = false;
+      EndlessAnswer endless = EndlessAnswer.of(response).orElse(null);
+      if (endless == null) {
+        push(out, response);
+        if (isClosed(in)) {
+          completeStage();
+        }
+      } else {
+        takenOver = true;
+        takingOver.takeOver(endless, response);
+      }
+    }
+  }
+}

@@ -1,0 +1,320 @@
+package io.milena.http.port;
+
+import akka.http.javadsl.model.ContentType;
+import akka.http.javadsl.model.ContentTypes;
+import akka.http.javadsl.model.HttpHeader;
+import akka.http.javadsl.model.HttpRequest;
+import akka.http.javadsl.model.HttpResponse;
+import akka.http.javadsl.model.headers.Connection;
+import akka.http.javadsl.model.headers.RawHeader;
+import akka.stream.Materializer;
+import io.milena.http.Answers;
+import io.milena.http.Client;
+import io.milena.http.Endpoint;
+import io.milena.http.Exchange;
+import io.milena.http.HttpFailure;
+import io.milena.http.KafkaApis;
+import io.milena.http.RequestMeter;
+import io.milena.http.login.HostNames;
+import io.milena.http.login.HttpLogins;
+import io.milena.http.schema.SchemaRequest;
+import io.milena.http.transport.HttpSocket;
+import io.milena.notation.InputException;
+import io.milena.security.Authorizer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.security.auth.KafkaPrincipal;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Finds the endpoint of a request, and makes an answer of whatever goes wrong. Endpoints are a
+ * table, so that the OpenAPI document can be held against it.
+ */
+final class Router {
+
+  private static final Logger LOG = LoggerFactory.getLogger(Router.class);
+  private static final String UNMATCHED = "none";
+  private static final int SWITCHING_PROTOCOLS = 101;
+  private static final int UNAUTHORIZED = 401;
+  private static final int METHOD_NOT_ALLOWED = 405;
+
+  /** What says nothing of the cluster. */
+  private static final Set<String> OPEN =
+      Set.of("/", "/health", "/health/live", "/health/ready", "/openapi.json");
+
+  private static final ContentType V2 = ContentTypes.parse("application/vnd.kafka.v2+json");
+
+  private final Map<Integer, List<Route>> bySegmentCount = new HashMap<>();
+  private final List<Endpoint> endpoints;
+  private final RequestMeter meter;
+  private final HostNames hosts;
+  private final Cors cors;
+  private final HttpLogins logins;
+  private final Authorizer authorizer;
+  private final KafkaApis apis;
+  private final Materializer materializer;
+
+  private record Route(Endpoint endpoint, List<String> segments) {
+    @Nullable Map<String, String> match(List<String> path) {
+      Map<String, String> variables = HashMap.newHashMap(4);
+      for (int i = 0; i < segments.size(); i++) {
+        String expected = segments.get(i);
+        if (expected.startsWith("{")) {
+          variables.put(expected.substring(1, expected.length() - 1), path.get(i));
+        } else if (!expected.equals(path.get(i))) {
+          return null;
+        }
+      }
+      return variables;
+    }
+  }
+
+  /**
+   * @param authorizer says what clients may do
+   * @param apis to be called as each client
+   */
+  Router(
+      List<Endpoint> endpoints,
+      RequestMeter meter,
+      HostNames hosts,
+      Cors cors,
+      HttpLogins logins,
+      Authorizer authorizer,
+      KafkaApis apis,
+      Materializer materializer) {
+    this.endpoints = List.copyOf(endpoints);
+    this.meter = meter;
+    this.hosts = hosts;
+    this.cors = cors;
+    this.logins = logins;
+    this.authorizer = authorizer;
+    this.apis = apis;
+    this.materializer = materializer;
+    for (Endpoint endpoint : endpoints) {
+      List<String> segments = endpoint.segments();
+      bySegmentCount
+          .computeIfAbsent(segments.size(), _ -> new ArrayList<>())
+          .add(new Route(endpoint, segments));
+    }
+  }
+
+  List<Endpoint> endpoints() {
+    return endpoints;
+  }
+
+  /** Whether a request is served without regard to who sends it. */
+  static boolean isOpen(HttpRequest request) {
+    List<String> path = segments(request);
+    return request.method().value().equals("OPTIONS")
+        || OPEN.contains("/" + String.join("/", path))
+        || path.getFirst().equals("console");
+  }
+
+  /**
+   * The answer, which is an error answer if need be: the stage never fails.
+   *
+   * @param principal who sends the request, or why that is not known
+   * @param connection runs streams within the connection, until this call returns
+   */
+  CompletionStage<HttpResponse> handle(
+      HttpRequest request,
+      HttpSocket socket,
+      CompletableFuture<KafkaPrincipal> principal,
+      Materializer connection) {
+    socket.headComplete();
+    long start = System.nanoTime();
+    String method = request.method().value();
+    HttpResponse preflight = cors.preflight(request);
+    if (preflight != null) {
+      return Answers.now(preflight);
+    }
+    boolean hasLogin = logins.isUsed(request, socket);
+    @Nullable Exchange exchange = null;
+    CompletionStage<HttpResponse> answer;
+    try {
+      hosts.check(request);
+      cors.check(request, hasLogin);
+      checkEncoding(request);
+      if (method.equals("OPTIONS")) {
+        answer = Answers.now(options(request));
+      } else {
+        Client client = new Client(principal.join(), socket.peer(), authorizer);
+        exchange = find(request, method, socket, apis.as(client), connection);
+        cors.checkReader(exchange, hasLogin);
+        answer = exchange.endpoint().handler().handle(exchange);
+      }
+    } catch (Exception failure) {
+      answer = Answers.now(failed(request, principal, failure));
+    }
+    Exchange found = exchange;
+    String pattern = found == null ? UNMATCHED : found.endpoint().pattern();
+    return answer
+        .exceptionally(failure -> failed(request, principal, failure))
+        .thenApply(response -> {
+          if (found != null) {
+            found.answered().complete(null);
+          }
+          meter.answered(exchangeMethod(method), pattern, response.status().intValue(), start);
+          if (response.status().intValue() == SWITCHING_PROTOCOLS) {
+            socket.upgraded();
+          }
+          return cors.allow(
+              request, method.equals("HEAD") ? HeadAnswer.of(response) : response, hasLogin);
+        });
+  }
+
+  /** A client may invent methods; the meter does not count each of them. */
+  private static String exchangeMethod(String method) {
+    return switch (method) {
+      case "GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS" -> method;
+      default -> "other";
+    };
+  }
+
+  private static void checkEncoding(HttpRequest request) {
+    String encoding = request.getHeader("Content-Encoding").map(HttpHeader::value).orElse("");
+    if (!encoding.isEmpty() && !encoding.equalsIgnoreCase("identity")) {
+      throw new HttpFailure(
+          415, 415, "Content-Encoding is %s: send the body as it is".formatted(encoding));
+    }
+  }
+
+  private static List<String> segments(HttpRequest request) {
+    List<String> path = new ArrayList<>();
+    request.getUri().pathSegments().forEach(path::add);
+    if (path.size() > 1 && path.getLast().isEmpty()) {
+      path.removeLast();
+    }
+    return SchemaRequest.withoutContext(path);
+  }
+
+  /** What may be done there. Of the port as a whole balancers ask to see whether it lives. */
+  private HttpResponse options(HttpRequest request) {
+    List<String> path = segments(request);
+    Set<String> methods = methods(path);
+    if (methods.isEmpty() && !path.isEmpty()) {
+      throw nothingAt(request);
+    }
+    return HttpResponse.create().withStatus(204).addHeader(allow(methods));
+  }
+
+  /** Methods that are served at a path; none where there is nothing. */
+  private Set<String> methods(List<String> path) {
+    Set<String> methods = new TreeSet<>();
+    for (Route route : bySegmentCount.getOrDefault(path.size(), List.of())) {
+      if (route.match(path) != null) {
+        methods.add(route.endpoint().method());
+      }
+    }
+    if (methods.contains("GET")) {
+      methods.add("HEAD");
+    }
+    return methods;
+  }
+
+  private static HttpHeader allow(Set<String> methods) {
+    return RawHeader.create(
+        "Allow", String.join(", ", methods) + (methods.isEmpty() ? "" : ", ") + "OPTIONS");
+  }
+
+  private static HttpFailure nothingAt(HttpRequest request) {
+    return new HttpFailure(
+        404, 404, "there is nothing at " + request.getUri().path() + "; see GET /openapi.json");
+  }
+
+  private Exchange find(
+      HttpRequest request,
+      String method,
+      HttpSocket socket,
+      KafkaApis asClient,
+      Materializer connection) {
+    List<String> path = segments(request);
+    for (Route route : bySegmentCount.getOrDefault(path.size(), List.of())) {
+      Map<String, String> variables = route.match(path);
+      if (variables != null) {
+        String served = route.endpoint().method();
+        if (served.equals(method) || (method.equals("HEAD") && served.equals("GET"))) {
+          return new Exchange(request, socket, asClient, route.endpoint(), variables, connection);
+        }
+      }
+    }
+    Set<String> methods = methods(path);
+    if (methods.isEmpty()) {
+      throw nothingAt(request);
+    }
+    throw new HttpFailure(
+        METHOD_NOT_ALLOWED,
+        METHOD_NOT_ALLOWED,
+        request.getUri().path() + " is not for " + method + " but " + String.join(", ", methods));
+  }
+
+  /** Who has not said who they are may have the right that is missing. */
+  private HttpFailure orLogin(HttpFailure failure, CompletableFuture<KafkaPrincipal> principal) {
+    return failure.code() == HttpFailure.WITHOUT_RIGHT
+            && logins.areOn()
+            && principal.join().equals(KafkaPrincipal.ANONYMOUS)
+        ? logins.loginFirst(String.valueOf(failure.getMessage()))
+        : failure;
+  }
+
+  private HttpResponse failed(
+      HttpRequest request, CompletableFuture<KafkaPrincipal> principal, Throwable thrown) {
+    Throwable failure = unwrapped(thrown);
+    HttpFailure why =
+        switch (failure) {
+          case HttpFailure known -> known;
+          case InputException refused -> HttpFailure.of(refused);
+          case ApiException kafka ->
+              HttpFailure.of(Errors.forException(kafka), String.valueOf(kafka.getMessage()));
+          case akka.http.scaladsl.model.EntityStreamException broken ->
+              HttpFailure.badRequest("the body could not be read: " + broken.getMessage());
+          default -> {
+            LOG.error("{} {} failed", request.method().value(), request.getUri().path(), failure);
+            yield new HttpFailure(
+                500, 500, "an error of the server's own: its log has it (" + failure + ")");
+          }
+        };
+    HttpFailure answer = orLogin(why, principal);
+    HttpResponse response = Answers.error(answer, errorType(request));
+    // A page that has a form for logins says so: a challenge would have the browser ask, too.
+    if (answer.status() == UNAUTHORIZED && request.getHeader("X-Requested-With").isEmpty()) {
+      for (String challenge : logins.challenges().reversed()) {
+        response = response.addHeader(RawHeader.create("WWW-Authenticate", challenge));
+      }
+    }
+    if (answer.status() == METHOD_NOT_ALLOWED) {
+      response = response.addHeader(allow(methods(segments(request))));
+    }
+    if (!request.entity().isStrict()) {
+      // What it still sends of its body is of no use: the connection ends with the answer.
+      request.entity().getDataBytes().runWith(akka.stream.javadsl.Sink.cancelled(), materializer);
+      response = response.addHeader(Connection.create("close"));
+    }
+    return response;
+  }
+
+  /** Clients of version 2 that ask for its own type get errors under it, too. */
+  private static ContentType errorType(HttpRequest request) {
+    return request.getHeader("Accept").stream()
+            .anyMatch(accept -> accept.value().contains(V2.mediaType().toString()))
+        ? V2
+        : ContentTypes.APPLICATION_JSON;
+  }
+
+  private static Throwable unwrapped(Throwable thrown) {
+    return thrown instanceof CompletionException && thrown.getCause() != null
+        ? unwrapped(thrown.getCause())
+        : thrown;
+  }
+}

@@ -1,0 +1,109 @@
+package io.milena.node;
+
+import akka.actor.typed.ActorSystem;
+import io.milena.common.Clock;
+import io.milena.metadata.command.MetadataService;
+import io.milena.node.certificates.NodeCertificates;
+import io.milena.node.certificates.Securing;
+import io.milena.node.settings.AuthorizerSettings;
+import io.milena.node.settings.NodeConfig;
+import io.milena.node.settings.NodeSettings;
+import io.milena.quota.QuotaManager;
+import io.milena.security.AclAuthorizer;
+import io.milena.security.Authorizer;
+import io.milena.security.ClusterSecret;
+import io.milena.wire.Guard;
+import io.milena.wire.handler.PrivateApi;
+import io.milena.wire.handler.nodes.ClusterInfoApi;
+import io.milena.wire.handler.nodes.JoinApi;
+import io.milena.wire.handler.security.TokenHandlers;
+import io.milena.wire.login.ClusterCredentials;
+import io.milena.wire.login.Credentials;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Executor;
+
+/**
+ * Who gets into a node, and what they may do there: the same at its Kafka listeners and by HTTP.
+ *
+ * @param credentials by which users log in
+ * @param tokens of delegation, among them those by which nodes join
+ */
+record NodeAccess(Guard guard, Credentials credentials, TokenHandlers.Settings tokens) {
+  /** How often files of certificates are looked at, where there are any. */
+  private static final Duration CERTIFICATE_INTERVAL = Duration.ofSeconds(10);
+
+  /** How often a secured node looks whether its own are due: months before they expire. */
+  private static final Duration RENEWAL_INTERVAL = Duration.ofDays(1);
+
+  /**
+   * Follows the users, ACLs and quotas of the metadata from now on.
+   *
+   * @param values of the node's settings
+   */
+  static NodeAccess of(
+      NodeConfig config,
+      Map<String, String> values,
+      ClusterSecret secret,
+      MetadataService metadata,
+      Clock clock) {
+    TokenHandlers.Settings tokens =
+        AuthorizerSettings.tokens(
+            values,
+            config.isSecured()
+                ? new NodeCertificates(config.dataDirectory()).derive("delegation tokens")
+                : "");
+    QuotaManager quotas = NodeSettings.quotas(values);
+    metadata.subscribe(quotas);
+    Optional<AclAuthorizer> acls = AuthorizerSettings.authorizer(values, clock);
+    acls.ifPresent(metadata::subscribe);
+    return new NodeAccess(
+        new Guard(
+            acls.isPresent() ? acls.get() : Authorizer.NONE,
+            secret,
+            config.security().ofNodes(),
+            quotas),
+        new ClusterCredentials(metadata, tokens.secret(), clock),
+        tokens);
+  }
+
+  /**
+   * What a node asks that is to join. It is told the cluster's secret, unless that is configured.
+   */
+  List<PrivateApi> apisOfNewcomers(
+      NodeConfig config, MetadataService metadata, Clock clock, Executor io) {
+    String secret = config.cluster().secret().isPresent() ? "" : guard.secret().text();
+    PrivateApi info = new ClusterInfoApi(metadata, secret);
+    if (!config.isSecured()) {
+      return List.of(info);
+    }
+    NodeCertificates certificates = new NodeCertificates(config.dataDirectory());
+    return List.of(
+        info,
+        new JoinApi(
+            metadata,
+            tokens.secret(),
+            clock,
+            cluster -> certificates.admit(cluster.withSecret(secret)),
+            io));
+  }
+
+  /** Takes over certificates whose files change, and renews those that a secured node has made. */
+  static void watchCertificates(NodeConfig config, ActorSystem<Void> system, Executor io) {
+    if (config.security().hasCertificates()) {
+      repeat(system, CERTIFICATE_INTERVAL, () -> io.execute(config.security()::renew));
+    }
+    if (config.isSecured()) {
+      repeat(system, RENEWAL_INTERVAL, () -> io.execute(() -> Securing.renew(config)));
+    }
+  }
+
+  private static void repeat(ActorSystem<Void> system, Duration interval, Runnable task) {
+    var _ =
+        system
+            .scheduler()
+            .scheduleWithFixedDelay(interval, interval, task, system.executionContext());
+  }
+}

@@ -1,0 +1,68 @@
+package io.milena.node;
+
+import io.milena.common.Clock;
+import io.milena.files.FileBudget;
+import io.milena.metadata.config.ConfigDefinitions;
+import io.milena.metadata.config.EffectiveConfigs;
+import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.placement.ReplicaRoom;
+import io.milena.node.settings.AuthorizerSettings;
+import io.milena.node.settings.GroupSettings;
+import io.milena.node.settings.HttpPortSettings;
+import io.milena.node.settings.NodeConfig;
+import io.milena.node.settings.NodeSettings;
+import io.milena.node.settings.StartupException;
+import io.milena.node.settings.UnknownSettings;
+import io.milena.node.settings.WireSettings;
+import java.util.Map;
+import org.apache.kafka.common.config.ConfigException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** What can be said of a node before anything of it runs. */
+final class SettingsCheck {
+  private static final Logger LOG = LoggerFactory.getLogger(SettingsCheck.class);
+
+  private SettingsCheck() {}
+
+  /**
+   * Looks for wrong settings, which the parts would find later, when there is more to undo.
+   *
+   * @throws StartupException that names the first of them
+   */
+  static void check(NodeConfig config) {
+    long heapBytes = Runtime.getRuntime().maxMemory();
+    if (ReplicaRoom.capacityOf(heapBytes) == 0) {
+      throw StartupException.wrongConfiguration(
+          "a heap of %d MiB is too small for a node with even one partition: give it more, such as MILENA_HEAP=64m (java -Xmx64m)"
+              .formatted(heapBytes >> 20));
+    }
+    FileBudget files = FileBudget.ofProcess();
+    if (files.isShort()) {
+      LOG.warn(
+          "only {} files may be open, which leaves few for connections and logs: raise the limit of"
+              + " open files (ulimit -n, LimitNOFILE), better to 65536 or more",
+          files.limit());
+    }
+    try {
+      ConfigDefinitions.WithoutEffect without = ConfigDefinitions.validateFile(config.kafka());
+      without
+          .ignored()
+          .forEach(
+              (reason, names) -> LOG.info("ignored: {}, as {}", String.join(", ", names), reason));
+      UnknownSettings.describe(config, without.unknown()).forEach(LOG::warn);
+    } catch (ConfigException wrong) {
+      throw StartupException.wrongConfiguration(String.valueOf(wrong.getMessage()), wrong);
+    }
+    Exposure.warning(config).ifPresent(LOG::warn);
+    Map<String, String> values =
+        EffectiveConfigs.effectiveNodeConfig(MetadataImage.EMPTY, config.kafka());
+    var _ = WireSettings.of(config, values);
+    var _ = GroupSettings.of(values);
+    var _ = NodeSettings.cleaner(values);
+    var _ = AuthorizerSettings.authorizer(values, Clock.system());
+    var _ = Replication.settings(config);
+    var _ = HttpPortSettings.of(config);
+    var _ = HttpPortSettings.advertised(config);
+  }
+}
