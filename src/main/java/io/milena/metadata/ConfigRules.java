@@ -6,6 +6,7 @@ import io.milena.metadata.command.MetadataCommand.ConfigChanges;
 import io.milena.metadata.command.MetadataReply;
 import io.milena.metadata.config.ConfigDefinitions;
 import io.milena.metadata.config.EffectiveConfigs;
+import io.milena.metadata.config.SchemaValidation;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.MetadataRecord;
 import io.milena.metadata.image.MetadataReplay;
@@ -22,6 +23,7 @@ import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigDef.ConfigKey;
 import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.errors.InvalidTopicException;
 import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.protocol.Errors;
@@ -79,6 +81,7 @@ final class ConfigRules {
       applyChange(draft.image(), resource, change, before, after, context);
     }
     ClusterMinimum.check(resource, after, context);
+    checkSchemasAreKept(resource, before, after);
     ClusterReplicationFactor.check(resource, before, after);
     validate(draft.image(), resource, after, context);
     Map<String, Optional<String>> difference = difference(before, after);
@@ -114,6 +117,20 @@ final class ConfigRules {
                 + " is down and may have the newest records in memory only: change the durability"
                 + " once it is back, or unregister it.");
       }
+    }
+  }
+
+  /** Without their schemas, records of other topics cannot be read any more. */
+  private static void checkSchemasAreKept(
+      ConfigResource resource, Map<String, String> before, Map<String, String> after) {
+    String policy = TopicConfig.CLEANUP_POLICY_CONFIG;
+    if (resource.equals(new ConfigResource(ConfigResource.Type.TOPIC, SchemaValidation.TOPIC))
+        && TopicConfig.CLEANUP_POLICY_COMPACT.equals(before.get(policy))
+        && !TopicConfig.CLEANUP_POLICY_COMPACT.equals(after.get(policy))) {
+      throw new Refusal(
+          Errors.INVALID_CONFIG,
+          "Topic %s would lose the registry's schemas: leave its %s at compact."
+              .formatted(resource.name(), policy));
     }
   }
 

@@ -57,11 +57,11 @@ public final class Administration {
           "Subject '%s' was soft deleted. Set permanent=true to delete permanently"
               .formatted(subject));
     }
-    concerned.forEach(this::requireUnreferenced);
+    concerned.forEach(each -> requireUnreferenced(each, forGood));
     List<Change> changes = new ArrayList<>();
     if (forGood) {
       for (SchemaVersion each : all.reversed()) {
-        changes.addAll(forget(registry, RecordFormat.schemaKey(subject, each.version())));
+        changes.addAll(erase(each));
       }
       if (registry.modes().containsKey(subject)) {
         changes.addAll(forget(registry, RecordFormat.key(RecordFormat.MODE, subject)));
@@ -91,16 +91,25 @@ public final class Administration {
           "Subject '%s' Version %d was soft deleted. Set permanent=true to delete permanently"
               .formatted(subject, version.version()));
     }
-    requireUnreferenced(version);
+    requireUnreferenced(version, forGood);
     return new Decision<>(
-        forGood
-            ? forget(registry, RecordFormat.schemaKey(subject, version.version()))
-            : List.of(RecordFormat.schema(version.deleted())),
+        forGood ? erase(version) : List.of(RecordFormat.schema(version.deleted())),
         version.version());
   }
 
-  private void requireUnreferenced(SchemaVersion version) {
-    List<Integer> ids = registry.referringTo(version);
+  /** Its id is never given out again: clients remember what it has stood for. */
+  private List<Change> erase(SchemaVersion version) {
+    List<Change> changes =
+        forget(registry, RecordFormat.schemaKey(version.subject(), version.version()));
+    String context = Subjects.context(version.subject());
+    if (version.id() == registry.highestId(context)) {
+      changes.add(RecordFormat.highestId(context, version.id()));
+    }
+    return changes;
+  }
+
+  private void requireUnreferenced(SchemaVersion version, boolean forGood) {
+    List<Integer> ids = registry.referringTo(version, forGood);
     if (!ids.isEmpty()) {
       throw new RegistryException(
           RegistryException.REFERENCED,
@@ -147,7 +156,7 @@ public final class Administration {
     }
     return new Decision<>(
         registry.contexts().containsKey(context)
-            ? List.of(RecordFormat.context(context, false))
+            ? List.of(RecordFormat.highestId(context, 0), RecordFormat.context(context, false))
             : List.of(),
         context);
   }
@@ -174,6 +183,8 @@ public final class Administration {
           // Deleted schemas would be in the way of ids and versions that come from elsewhere.
           int last = registry.versions(each, true).getLast().version();
           changes.add(RecordFormat.upTo(RecordFormat.CLEAR_SUBJECT, each, last));
+          // Compaction may take away the record that says they are deleted.
+          registry.versions(each, true).forEach(version -> changes.addAll(erase(version)));
         } else if (!force) {
           throw new RegistryException(
               RegistryException.NOT_PERMITTED,

@@ -21,6 +21,8 @@ final class RecordFormat {
   static final String DELETE_SUBJECT = "DELETE_SUBJECT";
   static final String CLEAR_SUBJECT = "CLEAR_SUBJECT";
   static final String CONTEXT = "CONTEXT";
+  static final String NOOP = "NOOP";
+  static final String HIGHEST_ID = "highestId";
 
   private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -90,6 +92,18 @@ final class RecordFormat {
     ObjectNode value = object().put("tenant", "default").put("context", context);
     ObjectNode key = object().put("keytype", CONTEXT).setAll(value);
     return new Change(text(key.put("magic", 0)), isThere ? text(value) : null);
+  }
+
+  /**
+   * Keeps the highest id of a context when its schema is gone, in a kind of record that other
+   * registries pass over.
+   *
+   * @param id 0 once the context is gone, too
+   */
+  static Change highestId(String context, int id) {
+    return new Change(
+        key(NOOP, Subjects.within(context, "__" + HIGHEST_ID)),
+        id == 0 ? null : text(object().put(HIGHEST_ID, id)));
   }
 
   /** Settings, with whatever else was kept beside them. */

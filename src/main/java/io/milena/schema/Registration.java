@@ -95,7 +95,7 @@ public final class Registration {
       if (former.isDeleted()
           && former.id() == added.id()
           && former.version() != added.version()
-          && registry.referringTo(former).isEmpty()) {
+          && registry.referringTo(former, true).isEmpty()) {
         changes.addAll(
             Administration.forget(registry, RecordFormat.schemaKey(subject, former.version())));
       }
@@ -105,6 +105,13 @@ public final class Registration {
 
   private int nextVersion(String subject, Sent sent) {
     if (sent.version() > 0 && sent.id() > 0) {
+      if (registry.versions(subject, false).stream()
+          .anyMatch(each -> each.version() == sent.version() && each.id() != sent.id())) {
+        throw new RegistryException(
+            RegistryException.NOT_PERMITTED,
+            "Version %d of subject %s is another schema: delete that first"
+                .formatted(sent.version(), subject));
+      }
       return sent.version();
     }
     List<SchemaVersion> all = registry.versions(subject, true);

@@ -4,13 +4,11 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.milena.schema.payload.Envelope;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -48,7 +46,14 @@ public record Registry(
           HashTreePMap.empty());
 
   /** A version of a subject. */
-  public record Place(String subject, int version) {}
+  public record Place(String subject, int version) {
+    /** What its objects take of the heap, about. */
+    private static final int BYTES = 300;
+
+    private int length() {
+      return BYTES + subject.length();
+    }
+  }
 
   /**
    * A schema that has an id.
@@ -62,7 +67,7 @@ public record Registry(
    * The ids of a context.
    *
    * @param highest ever given out, as far as the log knows
-   * @param textLength characters of all its schemas
+   * @param textLength characters of all its schemas, and something for each version
    */
   public record Ids(
       PMap<Integer, Known> byId, PMap<UUID, PSet<Integer>> byGuid, int highest, long textLength) {
@@ -83,7 +88,7 @@ public record Registry(
           byId.plus(version.id(), new Known(version.id(), content, guid, places.plus(place))),
           byGuid.plus(guid, byGuid.getOrDefault(guid, HashTreePSet.empty()).plus(version.id())),
           Math.max(highest, version.id()),
-          textLength + (known == null ? content.length() : 0));
+          textLength + place.length() + (known == null ? content.length() : 0));
     }
 
     Ids minus(SchemaVersion version) {
@@ -91,7 +96,8 @@ public record Registry(
       if (known == null) {
         return this;
       }
-      PSet<Place> left = known.places().minus(new Place(version.subject(), version.version()));
+      Place place = new Place(version.subject(), version.version());
+      PSet<Place> left = known.places().minus(place);
       PSet<Integer> twins =
           byGuid.getOrDefault(known.guid(), HashTreePSet.empty()).minus(known.id());
       return left.isEmpty()
@@ -99,12 +105,12 @@ public record Registry(
               byId.minus(version.id()),
               twins.isEmpty() ? byGuid.minus(known.guid()) : byGuid.plus(known.guid(), twins),
               highest,
-              textLength - known.content().length())
+              textLength - place.length() - known.content().length())
           : new Ids(
               byId.plus(version.id(), new Known(known.id(), known.content(), known.guid(), left)),
               byGuid,
               highest,
-              textLength);
+              textLength - place.length());
     }
   }
 
@@ -154,8 +160,25 @@ public record Registry(
           setting == null ? this : deleted(subject, setting.path("version").asInt());
       case RecordFormat.CLEAR_SUBJECT -> setting == null ? this : cleared(subject);
       case RecordFormat.CONTEXT -> withContext(name.path("context").asText(), setting != null);
+      case RecordFormat.NOOP ->
+          setting == null
+              ? this
+              : withHighest(
+                  Subjects.context(subject), setting.path(RecordFormat.HIGHEST_ID).asInt());
       default -> this;
     };
+  }
+
+  private Registry withHighest(String context, int id) {
+    Ids ids = ids(context);
+    return id <= ids.highest()
+        ? this
+        : new Registry(
+            subjects,
+            contexts.plus(context, new Ids(ids.byId(), ids.byGuid(), id, ids.textLength())),
+            configs,
+            modes,
+            spellings);
   }
 
   private Registry withContext(String context, boolean isThere) {
@@ -290,6 +313,13 @@ public record Registry(
     return contexts.values().stream().mapToLong(Ids::textLength).sum();
   }
 
+  /** The same for all settings and modes, which are counted anew for each call. */
+  public long settingsLength() {
+    return Stream.concat(configs.values().stream(), modes.values().stream())
+        .mapToLong(each -> Place.BYTES + each.toString().length())
+        .sum();
+  }
+
   /** Versions of a subject in their order; none when there is no such subject. */
   public List<SchemaVersion> versions(String subject, boolean withDeleted) {
     Collection<SchemaVersion> all = subjects.getOrDefault(subject, TreePMap.empty()).values();
@@ -421,20 +451,16 @@ public record Registry(
     }
   }
 
-  /** Ids of the schemas that refer to a version, deleted ones among them. */
-  public List<Integer> referringTo(SchemaVersion version) {
-    TreeSet<Integer> ids = new TreeSet<>();
-    ids(Subjects.context(version.subject()))
-        .byId()
-        .forEach((id, known) -> {
-          if (known.content().references().stream()
-              .anyMatch(each ->
-                  each.version() == version.version()
-                      && each.subject().equals(version.subject()))) {
-            ids.add(id);
-          }
-        });
-    return new ArrayList<>(ids);
+  /** Ids of the schemas that refer to a version, from any context. */
+  public List<Integer> referringTo(SchemaVersion version, boolean withDeleted) {
+    return subjects.values().stream()
+        .flatMap(versions -> versions.values().stream())
+        .filter(each -> withDeleted || !each.isDeleted())
+        .filter(each -> each.content().refersTo(version))
+        .map(SchemaVersion::id)
+        .distinct()
+        .sorted()
+        .toList();
   }
 
   /** The mode that a subject itself has. */

@@ -26,11 +26,18 @@ public record SchemaContent(
     references = List.copyOf(references);
   }
 
-  /** Characters of its text, metadata and rules. */
-  int length() {
+  /** Characters of its text, references, metadata and rules. */
+  public int length() {
     return text.length()
+        + references.toString().length()
         + Objects.toString(metadata, "").length()
         + Objects.toString(ruleSet, "").length();
+  }
+
+  boolean refersTo(SchemaVersion version) {
+    return references.stream()
+        .anyMatch(each ->
+            each.version() == version.version() && each.subject().equals(version.subject()));
   }
 
   boolean hasSameText(SchemaContent other) {

@@ -23,7 +23,12 @@ public final class Subjects {
    * @throws RegistryException for what is no name
    */
   public static String normal(String subject) {
-    String name = subject.startsWith(":.:") ? subject.substring(3) : subject;
+    // All of them: a name that changed when it is read from the log would be another's.
+    int begin = 0;
+    while (subject.startsWith(":.:", begin)) {
+      begin += 3;
+    }
+    String name = subject.substring(begin);
     if (name.chars().anyMatch(Character::isISOControl)) {
       throw new RegistryException(
           RegistryException.INVALID_SUBJECT, "a subject's name has no control characters");
@@ -39,7 +44,7 @@ public final class Subjects {
   public static String within(String context, String subject) {
     return subject.startsWith(":.") || context.equals(DEFAULT_CONTEXT)
         ? normal(subject)
-        : ":" + context + ":" + normal(subject);
+        : normal(":" + context + ":" + subject);
   }
 
   /** The context of a subject. */

@@ -72,6 +72,12 @@ class CrowdedConsoleIT {
       visitor.press("Next");
       visitor.sees("51–100 of 10,000", "group-0049");
       visitor.inspect("crowded");
+      visitor.open("/why", "Why");
+      visitor.inspect("crowded-why");
+      visitor.open("/cluster", "Nodes");
+      visitor.inspect("crowded-cluster");
+      visitor.open("/topics/topic-7777/records", "one");
+      visitor.open("/groups/group-7777", "topic-7777");
     }
   }
 }

@@ -6,9 +6,14 @@ import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -20,6 +25,9 @@ class RegistryTest {
   private static final String REQUIRED = fields("{'name':'a','type':'int'}");
 
   private Registry registry = Registry.EMPTY;
+
+  /** What compaction leaves of all that was written. */
+  private final Map<String, String> compacted = new LinkedHashMap<>();
 
   private static String fields(String fields) {
     return "{'type':'record','name':'R','fields':[%s]}".formatted(fields).replace('\'', '"');
@@ -33,6 +41,8 @@ class RegistryTest {
   private <T> T write(Decision<T> decision) {
     for (Change each : decision.changes()) {
       registry = registry.apply(each.key(), each.value(), 1);
+      compacted.remove(each.key());
+      compacted.compute(each.key(), (_, _) -> each.value());
     }
     return decision.result();
   }
@@ -263,5 +273,92 @@ class RegistryTest {
     write(new Administration(registry).setMode(Subjects.ALL, "IMPORT", false));
     assertThat(registry.versions("s", true)).isEmpty();
     assertThat(registry.schema(".", 1)).isEmpty();
+  }
+
+  private void restartAfterCompaction() {
+    registry = Registry.EMPTY;
+    compacted.forEach((key, value) -> registry = registry.apply(key, value, 1));
+  }
+
+  private void delete(String subject, boolean forGood) {
+    write(new Administration(registry).deleteSubject(subject, forGood));
+  }
+
+  @Test
+  void theIdOfASchemaThatIsGoneIsNotGivenAgain() {
+    int id = register(EMPTY).id();
+    delete("s", false);
+    delete("s", true);
+    restartAfterCompaction();
+    assertThat(register(REQUIRED).id()).isGreaterThan(id);
+  }
+
+  @Test
+  void whatAnImportHasClearedDoesNotComeBack() {
+    register(EMPTY);
+    delete("s", false);
+    write(new Administration(registry).setMode(Subjects.ALL, "IMPORT", false));
+    register("other", REQUIRED, "'id':1,'version':1");
+    register("s", OPTIONAL, "'id':2,'version':2");
+    delete("s", false);
+    restartAfterCompaction();
+    assertThat(registry.latest("other")).isPresent();
+    assertThatThrownBy(() -> register("other", EMPTY, "'id':3,'version':1"))
+        .hasMessageContaining("is another schema");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"., :.::.:s", "., :.::.::.:s", ".::., s"})
+  void noSpellingOfANameGetsPastItsSubject(String context, String name) {
+    register(EMPTY);
+    assertThatThrownBy(() -> register(Subjects.within(context, name), REQUIRED, ""))
+        .hasMessageContaining("incompatible");
+  }
+
+  @Test
+  void aReferenceFromAnotherContextKeepsASchema() {
+    register(":.shared:item", EMPTY, "");
+    register(
+        ":.eu:order",
+        "['null','R']",
+        "'references':[{'name':'R','subject':':.shared:item','version':1}]");
+    assertThatThrownBy(() -> delete(":.shared:item", false))
+        .hasMessageContaining("references exist");
+    delete(":.eu:order", false);
+    delete(":.shared:item", false);
+    assertThatThrownBy(() -> delete(":.shared:item", true))
+        .hasMessageContaining("references exist");
+  }
+
+  /** Each took gigabytes, or hours. */
+  @Test
+  @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+  void namesThatAreWrittenOnceAndUsedOftenCostLittle() {
+    String name = "n".repeat(300_000);
+    assertThatThrownBy(() ->
+            register(
+                "p",
+                "package %s; %s".formatted(name, many("message M%d {}", " ")),
+                "'schemaType':'PROTOBUF'"))
+        .hasMessageContaining("500 characters");
+    assertThatThrownBy(() ->
+            register(
+                "a",
+                "{'type':'record','name':'%s.R','fields':[{'name':'a','type':[%s]}]}"
+                    .formatted(name, many("{'type':'fixed','name':'F%d','size':1}", ",")),
+                ""))
+        .hasMessageContaining("500 characters");
+    register(
+        "j",
+        "{'$id':'http://a/%s','$defs':{%s},'properties':{%s}}"
+            .formatted(
+                name, many("'d%1$d':{'$id':'d%1$d'}", ","), many("'p%d':{'$ref':'d9999'}", ",")),
+        "'schemaType':'JSON'");
+  }
+
+  private static String many(String pattern, String between) {
+    return IntStream.range(0, 10_000)
+        .mapToObj(pattern::formatted)
+        .collect(Collectors.joining(between));
   }
 }

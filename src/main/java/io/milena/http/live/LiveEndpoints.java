@@ -16,6 +16,7 @@ import io.milena.http.Endpoint;
 import io.milena.http.Exchange;
 import io.milena.http.HttpFailure;
 import io.milena.http.HttpNode;
+import io.milena.metadata.config.SchemaValidation;
 import io.milena.monitor.NodeReport;
 import io.milena.monitor.Survey;
 import java.util.List;
@@ -58,7 +59,7 @@ public final class LiveEndpoints {
 
   /** For pages that have their facts from other resources: when to ask those again. */
   private static ObjectNode changes(Observation observation) {
-    NodeReport.Partition schemas = observation.survey().partition("_schemas", 0);
+    NodeReport.Partition schemas = observation.survey().partition(SchemaValidation.TOPIC, 0);
     return Answers.object().put("schemas_offset", schemas == null ? 0 : schemas.highWatermark());
   }
 

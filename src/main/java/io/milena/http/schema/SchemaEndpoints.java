@@ -39,6 +39,7 @@ import org.apache.kafka.common.acl.AclOperation;
 public final class SchemaEndpoints {
 
   private static final int LISTED_MAX = 1_000;
+  private static final int LISTED_CHARACTERS_MAX = 24 << 20;
 
   private final Supplier<SchemaStore> store;
   private final Bodies bodies;
@@ -153,7 +154,13 @@ public final class SchemaEndpoints {
               .map(each -> registry.versions(each, SchemaRequest.withDeleted(exchange)))
               .flatMap(each -> each.stream().skip(latestOnly ? Math.max(0, each.size() - 1) : 0))
               .filter(each -> ruleType.isEmpty() || hasRule(each.content(), ruleType));
-      return SchemaRequest.page(exchange, versions, LISTED_MAX).stream()
+      List<SchemaVersion> page = SchemaRequest.page(exchange, versions, LISTED_MAX);
+      if (page.stream().mapToLong(each -> each.content().length()).sum() > LISTED_CHARACTERS_MAX) {
+        throw new RegistryException(
+            RegistryException.TOO_LARGE,
+            "these schemas are too large for one answer: ask for fewer, by limit and offset");
+      }
+      return page.stream()
           .map(each ->
               aliases.containsKey(each.subject())
                   ? json.version(each).putPOJO("aliases", aliases.get(each.subject()))

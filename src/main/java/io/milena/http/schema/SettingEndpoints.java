@@ -7,6 +7,7 @@ import io.milena.http.Endpoint;
 import io.milena.http.Exchange;
 import io.milena.schema.Administration;
 import io.milena.schema.Decision;
+import io.milena.schema.Mode;
 import io.milena.schema.Registry;
 import io.milena.schema.RegistryException;
 import io.milena.schema.SubjectConfig;
@@ -75,10 +76,11 @@ final class SettingEndpoints {
     return bodies
         .object(exchange)
         .thenCompose(body ->
-            change(
-                registry ->
-                    new Administration(registry).configure(subject, SubjectConfig.sent(body)),
-                SubjectConfig::asSent));
+            store
+                .get()
+                .set(registry ->
+                    new Administration(registry).configure(subject, SubjectConfig.sent(body))))
+        .thenApply(set -> SchemaJson.response(set.asSent()));
   }
 
   private CompletionStage<HttpResponse> deleteCompatibility(Exchange exchange) {
@@ -112,12 +114,17 @@ final class SettingEndpoints {
     boolean force = SchemaRequest.flag(exchange, "force");
     return bodies
         .object(exchange)
-        .thenCompose(body ->
-            change(
-                registry ->
-                    new Administration(registry)
-                        .setMode(subject, body.path("mode").asText(), force),
-                mode -> Answers.object().put("mode", mode.name())));
+        .thenCompose(body -> {
+          String mode = body.path("mode").asText();
+          if (Mode.IMPORT.name().equalsIgnoreCase(mode)) {
+            // Who chooses ids can use up those of all subjects.
+            exchange.client().requireOnCluster(AclOperation.ALTER_CONFIGS);
+          }
+          return store
+              .get()
+              .set(registry -> new Administration(registry).setMode(subject, mode, force));
+        })
+        .thenApply(mode -> SchemaJson.response(Answers.object().put("mode", mode.name())));
   }
 
   private CompletionStage<HttpResponse> deleteMode(Exchange exchange) {

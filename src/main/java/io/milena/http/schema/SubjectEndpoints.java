@@ -124,7 +124,9 @@ final class SubjectEndpoints {
         subject,
         (registry, version) ->
             SchemaJson.response(
-                SchemaRequest.page(exchange, registry.referringTo(version).stream())));
+                SchemaRequest.page(
+                    exchange,
+                    registry.referringTo(version, SchemaRequest.withDeleted(exchange)).stream())));
   }
 
   private CompletionStage<HttpResponse> ofVersion(
@@ -198,9 +200,16 @@ final class SubjectEndpoints {
   private CompletionStage<HttpResponse> deleteVersion(Exchange exchange, String subject) {
     String version = exchange.path("version");
     boolean forGood = SchemaRequest.flag(exchange, "permanent");
-    return store
-        .get()
-        .change(registry -> new Administration(registry).deleteVersion(subject, version, forGood))
+    // By its number: a change may be decided twice, and then another would be the latest.
+    SchemaStore schemas = store.get();
+    return schemas
+        .current()
+        .thenCompose(_ ->
+            schemas.read(
+                registry -> Integer.toString(registry.version(subject, version, true).version())))
+        .thenCompose(number ->
+            schemas.change(
+                registry -> new Administration(registry).deleteVersion(subject, number, forGood)))
         .thenApply(SchemaJson::response);
   }
 

@@ -15,6 +15,8 @@ import org.jspecify.annotations.Nullable;
  * @param hasPayloadChecked whether they must go with that schema, too
  */
 public record SchemaValidation(boolean isKey, SubjectStrategy strategy, boolean hasPayloadChecked) {
+  /** Where the registry keeps its schemas. */
+  public static final String TOPIC = "_schemas";
 
   private static final List<Names> PARTS = List.of(new Names("key"), new Names("value"));
 

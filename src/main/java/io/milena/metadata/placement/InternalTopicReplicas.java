@@ -2,6 +2,7 @@ package io.milena.metadata.placement;
 
 import io.milena.metadata.command.MetadataCommand.Reassignment;
 import io.milena.metadata.config.EffectiveConfigs;
+import io.milena.metadata.config.SchemaValidation;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.PartitionImage;
 import io.milena.metadata.image.ReplicaSetImage;
@@ -31,7 +32,7 @@ public final class InternalTopicReplicas {
           "offsets.topic.replication.factor",
           Topic.TRANSACTION_STATE_TOPIC_NAME,
           "transaction.state.log.replication.factor",
-          "_schemas",
+          SchemaValidation.TOPIC,
           "offsets.topic.replication.factor");
 
   private InternalTopicReplicas() {}

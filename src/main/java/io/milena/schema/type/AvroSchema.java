@@ -1,6 +1,10 @@
 package io.milena.schema.type;
 
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.json.JsonReadFeature;
 import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -16,6 +20,9 @@ import org.apache.avro.util.internal.Accessor;
 public record AvroSchema(Schema schema, String text) implements ParsedSchema {
 
   private static final int REASONS_MAX = 50;
+  private static final int NAME_MAX = 500;
+  private static final JsonFactory JSON =
+      JsonFactory.builder().enable(JsonReadFeature.ALLOW_JAVA_COMMENTS).build();
 
   @SuppressWarnings("deprecation") // Nothing else writes a schema without what it refers to.
   static AvroSchema parse(String text, List<Referred> referred, boolean isNew)
@@ -24,10 +31,12 @@ public record AvroSchema(Schema schema, String text) implements ParsedSchema {
         new Schema.Parser(isNew ? NameValidator.STRICT_VALIDATOR : NameValidator.NO_VALIDATION);
     parser.setValidateDefaults(false);
     try {
-      referred.forEach(each -> parser.parse(each.text()));
+      for (Referred each : referred) {
+        parser.parse(withShortNames(each.text()));
+      }
       List<Schema> known = new ArrayList<>(parser.getTypes().values());
 
-      Schema schema = parser.parse(text);
+      Schema schema = parser.parse(withShortNames(text));
       if (isNew) {
         Map<String, Schema> own = new HashMap<>(parser.getTypes());
         known.forEach(each -> own.remove(each.getFullName()));
@@ -38,6 +47,21 @@ public record AvroSchema(Schema schema, String text) implements ParsedSchema {
     } catch (AvroRuntimeException wrong) {
       throw new InvalidSchemaException(String.valueOf(wrong.getMessage()));
     }
+  }
+
+  /** A namespace is written once, and Avro puts it before the name of each type in it. */
+  private static String withShortNames(String text) throws InvalidSchemaException {
+    try (JsonParser json = JSON.createParser(text)) {
+      while (json.nextToken() != null) {
+        if (("name".equals(json.currentName()) || "namespace".equals(json.currentName()))
+            && json.getTextLength() > NAME_MAX) {
+          throw new InvalidSchemaException("a name has more than " + NAME_MAX + " characters");
+        }
+      }
+    } catch (IOException _) {
+      // Avro says what is wrong with it.
+    }
+    return text;
   }
 
   private static void checkDefaults(Collection<Schema> named) throws InvalidSchemaException {

@@ -2,8 +2,6 @@ package io.milena.schema.type;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.MissingNode;
-import java.net.URI;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -16,7 +14,8 @@ import java.util.Set;
  * A JSON Schema of any draft. What it refers to is looked for in itself and among the schemas that
  * it was registered with, and never fetched.
  */
-public record JsonSchema(JsonNode root, String text, List<JsonSchema.Document> referred)
+public record JsonSchema(
+    JsonNode root, String text, List<JsonSchema.Document> referred, JsonNames names)
     implements ParsedSchema {
 
   private static final Set<String> TYPES =
@@ -64,7 +63,8 @@ public record JsonSchema(JsonNode root, String text, List<JsonSchema.Document> r
       documents.add(new Document(each.name(), read(each.text())));
     }
     JsonNode root = read(text);
-    JsonSchema schema = new JsonSchema(root, root.toString(), List.copyOf(documents));
+    JsonSchema schema =
+        new JsonSchema(root, root.toString(), List.copyOf(documents), new JsonNames());
     if (isNew) {
       schema.check(root, "#");
       MetaSchemas.check(root);
@@ -170,58 +170,25 @@ public record JsonSchema(JsonNode root, String text, List<JsonSchema.Document> r
                   ? document.root()
                   : fragment.startsWith("/")
                       ? document.root().at(fragment)
-                      : named(document.root(), fragment);
+                      : names.anchored(document.root(), fragment);
           return found.isMissingNode() ? Optional.empty() : Optional.of(new Part(found, document));
         });
   }
 
   private Optional<Document> document(String address, Document from) {
-    String own = id(from.root());
-    String whole = absolute(own, address);
+    String own = JsonNames.id(from.root());
+    String whole = JsonNames.absolute(own, address);
     if (address.isEmpty() || whole.equals(own)) {
       return Optional.of(from);
     }
     for (Document each : referred) {
       if (each.name().equals(address)
           || each.name().equals(whole)
-          || id(each.root()).equals(whole)) {
+          || JsonNames.id(each.root()).equals(whole)) {
         return Optional.of(each);
       }
     }
-    for (String definitions : List.of("definitions", "$defs")) {
-      for (JsonNode each : from.root().path(definitions)) {
-        if (absolute(own, id(each)).equals(whole)) {
-          return Optional.of(new Document(whole, each));
-        }
-      }
-    }
-    return Optional.empty();
-  }
-
-  static String id(JsonNode schema) {
-    return schema.path("$id").asText(schema.path("id").asText("")).replaceFirst("#$", "");
-  }
-
-  private static String absolute(String base, String address) {
-    try {
-      return URI.create(base).resolve(address).toString();
-    } catch (IllegalArgumentException _) {
-      return address;
-    }
-  }
-
-  private static JsonNode named(JsonNode root, String anchor) {
-    for (JsonNode each : root.findParents("$anchor")) {
-      if (each.path("$anchor").asText().equals(anchor)) {
-        return each;
-      }
-    }
-    for (JsonNode each : root.findParents("$id")) {
-      if (each.path("$id").asText().equals("#" + anchor)) {
-        return each;
-      }
-    }
-    return MissingNode.getInstance();
+    return names.definition(from.root(), whole).map(each -> new Document(whole, each));
   }
 
   @Override

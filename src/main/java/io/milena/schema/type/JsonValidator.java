@@ -91,7 +91,7 @@ public final class JsonValidator {
     JsonSchema.Document found =
         schema.referred().stream()
             .filter(each ->
-                address.equals(JsonSchema.id(each.root()))
+                address.equals(JsonNames.id(each.root()))
                     || ("/" + address).endsWith("/" + each.name().replaceFirst("^[./]*/", "")))
             .max(Comparator.comparingInt(each -> each.name().length()))
             .orElseThrow(() ->

@@ -40,7 +40,8 @@ public sealed interface ParsedSchema permits AvroSchema, JsonSchema, ProtobufSch
    * In another way to write it.
    *
    * @param format {@code resolved}: Avro with what it refers to put in; {@code serialized}:
-   *     Protobuf as a descriptor in Base64. Whatever else is asked for, the text
+   *     Protobuf as a descriptor in Base64; {@code ignore_extensions}: Protobuf without extensions
+   *     and custom options. Whatever else is asked for, the text
    */
   default String text(String format) {
     return text();

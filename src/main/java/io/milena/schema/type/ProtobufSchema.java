@@ -1,5 +1,6 @@
 package io.milena.schema.type;
 
+import com.google.protobuf.DescriptorProtos.DescriptorProto;
 import com.google.protobuf.DescriptorProtos.FileDescriptorProto;
 import com.google.protobuf.Descriptors.FileDescriptor;
 import com.google.protobuf.ExtensionRegistry;
@@ -32,6 +33,11 @@ public record ProtobufSchema(
     implements ParsedSchema {
 
   private static final int NUMBER_MAX = (1 << 29) - 1;
+
+  /** A package is written once, and stands in memory once for each type. */
+  private static final int FULL_NAME_MAX = 500;
+
+  private static final int TYPES_MAX = 20_000;
 
   static ProtobufSchema parse(String text, List<Referred> referred, boolean isNew)
       throws InvalidSchemaException {
@@ -111,6 +117,11 @@ public record ProtobufSchema(
   private static void index(
       String prefix, List<? extends TypeElement> types, Map<String, TypeElement> target) {
     for (TypeElement each : types) {
+      if (prefix.length() + each.getName().length() > FULL_NAME_MAX || target.size() > TYPES_MAX) {
+        throw new IllegalArgumentException(
+            "it may have %d types, with full names of %d characters"
+                .formatted(TYPES_MAX, FULL_NAME_MAX));
+      }
       target.put(prefix + each.getName(), each);
       index(prefix + each.getName() + ".", each.getNestedTypes(), target);
     }
@@ -202,9 +213,35 @@ public record ProtobufSchema(
   /** Clients in Python and JavaScript ask for a descriptor. */
   @Override
   public String text(String format) {
-    return format.equals("serialized")
-        ? Base64.getEncoder().encodeToString(writer().file("schema.proto").toByteArray())
-        : text;
+    return switch (format) {
+      case "serialized" ->
+          Base64.getEncoder().encodeToString(writer().file("schema.proto").toByteArray());
+      case "ignore_extensions" -> withoutExtensions();
+      default -> text;
+    };
+  }
+
+  /** Confluent's own options stay: by them its converters know decimals and small integers. */
+  private String withoutExtensions() {
+    try {
+      ExtensionRegistry kept =
+          new ProtobufImports(parse("import \"confluent/meta.proto\";", List.of(), false))
+              .options();
+      FileDescriptorProto.Builder plain =
+          new ProtobufDescriptorWriter(this, kept).file("").toBuilder().clearExtension();
+      plain.getMessageTypeBuilderList().forEach(ProtobufSchema::clearExtensions);
+      return ProtobufDescriptorReader.text(plain.build().toByteArray(), kept);
+    } catch (InvalidSchemaException _) {
+      return text; // Others may have written what has no descriptor.
+    }
+  }
+
+  private static void clearExtensions(DescriptorProto.Builder message) {
+    message
+        .clearExtension()
+        .clearExtensionRange()
+        .getNestedTypeBuilderList()
+        .forEach(ProtobufSchema::clearExtensions);
   }
 
   private ProtobufDescriptorWriter writer() {

@@ -2,6 +2,7 @@ package io.milena.wire.schema;
 
 import io.milena.log.segment.RegionReader;
 import io.milena.metadata.command.MetadataService;
+import io.milena.metadata.config.SchemaValidation;
 import io.milena.metadata.image.MetadataDelta;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.ReplicaSetImage;
@@ -42,7 +43,7 @@ import org.slf4j.LoggerFactory;
  */
 final class SchemaLog implements MetadataService.MetadataListener {
 
-  static final TopicPartition PARTITION = new TopicPartition("_schemas", 0);
+  static final TopicPartition PARTITION = new TopicPartition(SchemaValidation.TOPIC, 0);
 
   private static final Logger LOG = LoggerFactory.getLogger(SchemaLog.class);
   private static final int PAUSE_MS = 100;

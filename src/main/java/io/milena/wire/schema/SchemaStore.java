@@ -63,6 +63,9 @@ public final class SchemaStore {
   /** What schemas may have of the heap. */
   private static final int HEAP_PART = 8;
 
+  /** Settings are kept as trees, which take several times their text. */
+  private static final int SETTINGS_WEIGHT = 4;
+
   /** Confluent's registries elect their writer by this group. */
   private static final String OTHERS_GROUP = "schema-registry";
 
@@ -154,6 +157,19 @@ public final class SchemaStore {
 
   /** Decides, by all that is in the log, and writes what was decided. */
   public <T> CompletionStage<T> change(Function<Registry, Decision<T>> decide) {
+    return current().thenCompose(_ -> changeUnlessKnown(decide));
+  }
+
+  /** The same for a change that adds settings. */
+  public <T> CompletionStage<T> set(Function<Registry, Decision<T>> decide) {
+    return change(
+        registry -> withRoom(registry.settingsLength() * SETTINGS_WEIGHT, decide.apply(registry)));
+  }
+
+  /**
+   * What this node knows to be so takes no leader: producers register what is there at each start.
+   */
+  private <T> CompletionStage<T> changeUnlessKnown(Function<Registry, Decision<T>> decide) {
     return work(decide)
         .thenCompose(known ->
             known.changes().isEmpty()
@@ -169,18 +185,18 @@ public final class SchemaStore {
       Caller caller, String subject, Registration.Sent sent) {
     SubjectRights.require(caller, AclOperation.WRITE, subject);
     SubjectRights.requireReferred(caller, sent.content());
-    return change(
-        registry -> withRoom(registry, new Registration(registry).register(subject, sent)));
+    return changeUnlessKnown(registry ->
+        withRoom(registry.textLength(), new Registration(registry).register(subject, sent)));
   }
 
   /** Every node has all schemas in its heap. */
-  private static <T> Decision<T> withRoom(Registry registry, Decision<T> decision) {
+  private static <T> Decision<T> withRoom(long takenBytes, Decision<T> decision) {
     if (!decision.changes().isEmpty()
-        && registry.textLength() > Runtime.getRuntime().maxMemory() / HEAP_PART) {
+        && takenBytes > Runtime.getRuntime().maxMemory() / HEAP_PART) {
       throw new RegistryException(
           RegistryException.TOO_LARGE,
-          "there are %d MB of schemas, all that this node's heap is to keep: delete some for good, or give it more heap"
-              .formatted(registry.textLength() >> 20));
+          "there are %d MB of schemas or of their settings, all that this node's heap is to keep: delete some for good, or give it more heap"
+              .formatted(takenBytes >> 20));
     }
     return decision;
   }
@@ -212,9 +228,18 @@ public final class SchemaStore {
   private <T> T inTurn(Function<Registry, Decision<T>> decide) throws IOException {
     requireNoOtherWriter();
     IOException failure = new IOException("other nodes are always quicker");
+    Decision<T> perhapsWritten = null;
     for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
       SchemaLog.State state = log.state();
-      Decision<T> decision = decide.apply(state.registry());
+      Decision<T> decision;
+      try {
+        decision = decide.apply(state.registry());
+      } catch (RegistryException refusal) {
+        if (perhapsWritten == null || refusal.status() != 404) {
+          throw refusal;
+        }
+        return perhapsWritten.result(); // It is gone, by the attempt whose answer was lost.
+      }
       if (decision.changes().isEmpty()) {
         return decision.result();
       }
@@ -233,6 +258,7 @@ public final class SchemaStore {
         }
       } else if (outcome.error().exception() instanceof RetriableException) {
         // Another node takes over, or the topic has just been created.
+        perhapsWritten = decision;
         LockSupport.parkNanos(PAUSE.toNanos());
       } else if (outcome.error() == Errors.MESSAGE_TOO_LARGE) {
         throw new RegistryException(

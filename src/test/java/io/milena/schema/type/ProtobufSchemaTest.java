@@ -105,6 +105,9 @@ class ProtobufSchemaTest {
                   string s = 3 [(confluent.field_meta) = {params: [{key: "k", value: "v"}]}];
                 }\
                 """));
+    assertThat(schema.text("ignore_extensions"))
+        .contains("json_name", "confluent.field_meta")
+        .doesNotContain("extend", "rank");
     ProtobufSchema again = (ProtobufSchema) parse(schema.text("serialized"));
     assertThat(again.text())
         .contains(
