@@ -40,16 +40,26 @@ public final class ConnectorSettings {
    *
    * @param login names of the worker's settings by which it logs in to the cluster
    */
-  public static Map<String, String> of(Pipeline pipeline, Set<String> login) {
+  public static Map<String, String> of(Pipeline pipeline, WorkerGroup group, Set<String> login) {
     Map<String, String> own = pipeline.settings();
     Map<String, String> all = new TreeMap<>();
+    String qualified = group.qualified(pipeline.name());
+    if (pipeline.readsTopics() && !qualified.equals(pipeline.name())) {
+      all.put("consumer.override.group.id", "connect-" + qualified);
+    }
+    for (String converter : List.of("key.converter", "value.converter")) {
+      // One that a file names has none of the worker's settings.
+      if (KnownConnector.simpleName(own.getOrDefault(converter, "")).matches("Json(Converter)?")) {
+        all.put(converter + ".replace.null.with.default", "false");
+      }
+    }
     all.put("errors.retry.timeout", "600000");
     // By these the worker learns which record it was; it logs no values.
     all.put("errors.log.enable", "true");
     all.put("errors.log.include.messages", "true");
     // Not without tolerance: Connect would add the same letter each time that the task fails.
     if (pipeline.readsTopics() && "all".equalsIgnoreCase(own.get("errors.tolerance"))) {
-      all.put(DEAD_LETTERS, pipeline.name() + "-errors");
+      all.put(DEAD_LETTERS, qualified + "-errors");
       all.put("errors.deadletterqueue.topic.replication.factor", "-1");
       all.put("errors.deadletterqueue.context.headers.enable", "true");
     }
@@ -59,7 +69,7 @@ public final class ConnectorSettings {
     }
     Matcher debezium = DEBEZIUM.matcher(own.getOrDefault(Pipeline.CONNECTOR, ""));
     if (debezium.matches()) {
-      addForDebezium(all, debezium.group(1), pipeline, login);
+      addForDebezium(all, debezium.group(1), pipeline, group, login);
     }
     all.putAll(own);
     all.put("name", pipeline.name());
@@ -69,31 +79,48 @@ public final class ConnectorSettings {
   }
 
   private static void addForDebezium(
-      Map<String, String> all, String database, Pipeline pipeline, Set<String> login) {
+      Map<String, String> all,
+      String database,
+      Pipeline pipeline,
+      WorkerGroup group,
+      Set<String> login) {
+    String own = group.qualified(pipeline.name());
     all.put("poll.interval.ms", "50");
     if (database.equals("Postgres")) {
-      String own = pipeline.name().toLowerCase(Locale.ROOT).replaceAll("\\W", "_");
+
       all.put("plugin.name", "pgoutput");
-      all.put("slot.name", "milena_" + own);
-      all.put("publication.name", "milena_" + own);
+      all.put("slot.name", slot(own));
+      all.put("publication.name", slot(own));
       // One for all tables would take a superuser.
       all.put("publication.autocreate.mode", "filtered");
     }
     if (WITH_BINLOG.contains(database)) {
       all.put(
           "database.server.id",
-          Integer.toString(100_000 + Math.floorMod(pipeline.name().hashCode(), 1_000_000_000)));
+          Integer.toString(100_000 + Math.floorMod(own.hashCode(), 1_000_000_000)));
     }
     if (WITH_HISTORY.contains(database)
         && pipeline.settings().getOrDefault(HISTORY, "Kafka").contains("Kafka")
         && !pipeline.settings().containsKey(HISTORY + ".kafka.bootstrap.servers")) {
-      all.put(HISTORY_TOPIC, pipeline.name() + "-schema-history");
+      all.put(HISTORY_TOPIC, own + "-schema-history");
       all.put(HISTORY + ".kafka.bootstrap.servers", "${worker:bootstrap.servers}");
       for (String setting : login) {
         all.put(HISTORY + ".producer." + setting, "${worker:" + setting + "}");
         all.put(HISTORY + ".consumer." + setting, "${worker:" + setting + "}");
       }
     }
+  }
+
+  /**
+   * PostgreSQL takes 63 small letters, digits and underscores. Two pipelines with one slot would
+   * each miss the changes that the other has read.
+   */
+  private static String slot(String name) {
+    String slot = "milena_" + name;
+    return slot.matches("[a-z0-9_]{1,63}")
+        ? slot
+        : "%.54s_%s"
+            .formatted(slot.toLowerCase(Locale.ROOT).replaceAll("\\W", "_"), checksum(name));
   }
 
   /** Whether a connector is as a file made it, and not as somebody did by REST. */
@@ -123,8 +150,12 @@ public final class ConnectorSettings {
   private static String checksum(Map<String, String> settings) {
     Map<String, String> sorted = new TreeMap<>(settings);
     sorted.remove(CHECKSUM);
+    return checksum(sorted.toString());
+  }
+
+  private static String checksum(String text) {
     CRC32C sum = new CRC32C();
-    sum.update(sorted.toString().getBytes(UTF_8));
+    sum.update(text.getBytes(UTF_8));
     return Long.toHexString(sum.getValue());
   }
 }

@@ -29,9 +29,12 @@ import org.apache.kafka.common.resource.ResourceType;
  */
 public record Need(String setting, ResourcePattern resource, List<AclOperation> operations) {
 
-  /** What all names begin with that a pattern without alternatives matches. */
+  /**
+   * What all names begin with that a pattern without alternatives matches. A bare dot within a name
+   * is taken as it was meant: rights on less are the smaller harm.
+   */
   private static final Pattern PREFIX =
-      Pattern.compile("\\^?((?:(?:[\\w-]|\\\\\\.|\\[\\.])(?![?*{]))+)[^|]*");
+      Pattern.compile("\\^?((?:(?:[\\w-]|\\.(?=\\w)|\\\\\\.|\\[\\.])(?![?*{]))+)[^|]*");
 
   /** What workers need without any pipeline. */
   public static List<Need> of(WorkerGroup group) {

@@ -42,7 +42,15 @@ public record PipelineFile(String directory, String fileName, String text) {
         }
       }
     }
-    return files;
+    return files.stream().filter(file -> files.stream().noneMatch(file::hasSecretsOf)).toList();
+  }
+
+  /** Taken for a pipeline, it would be sent through the cluster. */
+  private boolean hasSecretsOf(PipelineFile other) {
+    return !text.contains(Pipeline.CONNECTOR)
+        && Pattern.compile("\\$\\{file:([^:}]*/)?" + Pattern.quote(fileName) + ":")
+            .matcher(other.text)
+            .find();
   }
 
   /** How a directory is named in {@link #directory}. */

@@ -19,6 +19,14 @@ public record WorkerGroup(String name) {
     return new TopicPartition(name + "-requests", 0);
   }
 
+  /**
+   * A pipeline's name in the cluster and in other systems, where other groups may have its
+   * namesakes.
+   */
+  String qualified(String pipeline) {
+    return name.equals(DEFAULT) ? pipeline : name + "." + pipeline;
+  }
+
   /** What to tell who finds none of them. */
   public String absence() {
     return "no worker of group '%s' runs: 'bin/milena connect start --daemon' starts one"

@@ -218,16 +218,22 @@ class ConnectChainIT {
         .containsPattern(
             "failed twice at offset \\d+ of db.shop.products-0: failed to parse field"
                 + " \\[released]");
+    String lenient =
+        "{\"properties\": {\"released\": {\"type\": \"date\", \"ignore_malformed\": true}}}";
+    chain.search("PUT", "/strict/_mapping", lenient);
+    chain.milena(0, "connect restart strict");
+    chain.await(
+        () ->
+            chain.status("strict").path("state").asText().equals("RUNNING")
+                && chain.status("strict").path("records").asInt() > 0,
+        "the mended sink goes on");
     Files.delete(file);
     assertThat(chain.milena(0, "connect apply " + strict)).isEqualTo("strict: removed\n");
 
     chain.await(() -> chain.status("search").path("dead_letters").asInt() == 3, "dead letters");
     assertThat(chain.milena(0, "connect errors search"))
         .contains("3 x failed to parse field [released]", "\"released\":\"soon\"");
-    chain.search(
-        "PUT",
-        "/products/_mapping",
-        "{\"properties\": {\"released\": {\"type\": \"date\", \"ignore_malformed\": true}}}");
+    chain.search("PUT", "/products/_mapping", lenient);
     String one =
         chain
             .sql("SELECT CAST(HEX(id) AS UUID) FROM products WHERE prod_name = 'Product 9'")

@@ -65,6 +65,10 @@ class PipelinesConsoleIT {
         visitor.sees("It moves no records");
         visitor.press("Pause");
         visitor.sees("State Paused");
+        visitor.press("Resume");
+        visitor.sees("It goes on where it was");
+        visitor.press("Resume");
+        visitor.sees("State Running");
       }
       assertThat(copy).hasContent("{id=1}\n{id=2}\n{id=3}\noops\nouch");
     }

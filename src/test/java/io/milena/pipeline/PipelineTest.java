@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -74,9 +75,56 @@ class PipelineTest {
   }
 
   @Test
+  void noTwoPipelinesGetOneSlotOfPostgreSql() {
+    String longName = "x".repeat(70);
+    assertThat(
+            List.of(
+                slot("connect", "my_shop"),
+                slot("connect", "my-shop"),
+                slot("connect", "My_shop"),
+                slot("other", "my_shop"),
+                slot("connect", longName + 1),
+                slot("connect", longName + 2)))
+        .startsWith("milena_my_shop")
+        .doesNotHaveDuplicates()
+        .allMatch(slot -> slot.matches("[a-z0-9_]{1,63}"));
+  }
+
+  @Test
+  void aSinkSharesNothingWithItsNamesakeInAnotherGroupAndKeepsItsNulls() {
+    assertThat(
+            ConnectorSettings.of(
+                of("a.properties", "topics=t\nerrors.tolerance=all\nvalue.converter=JsonConverter"),
+                new WorkerGroup("team"),
+                Set.of()))
+        .containsEntry("consumer.override.group.id", "connect-team.a")
+        .containsEntry(ConnectorSettings.DEAD_LETTERS, "team.a-errors")
+        .containsEntry("value.converter.replace.null.with.default", "false");
+  }
+
+  @Test
+  void secretsBesideAPipelineAreNone(@TempDir Path directory) throws Exception {
+    Path secrets = Files.writeString(directory.resolve("secrets.properties"), "shop=sesame");
+    Files.writeString(
+        directory.resolve("shop.properties"), "password=${file:" + secrets + ":shop}");
+    assertThat(PipelineFile.read(directory)).extracting(PipelineFile::name).containsExactly("shop");
+  }
+
+  private static String slot(String group, String name) {
+    return ConnectorSettings.of(
+            of(name + ".properties", "connector.class=PostgresConnector"),
+            new WorkerGroup(group),
+            Set.of())
+        .get("slot.name");
+  }
+
+  @Test
   void aChangeByRestIsNoticedAndShownWithoutSecrets() {
     Map<String, String> applied =
-        ConnectorSettings.of(of("a.properties", "topics=t\nerrors.retry.timeout=5"), Set.of());
+        ConnectorSettings.of(
+            of("a.properties", "topics=t\nerrors.retry.timeout=5"),
+            new WorkerGroup("connect"),
+            Set.of());
     Map<String, String> running = new HashMap<>(applied);
     assertThat(ConnectorSettings.isAsApplied(running)).isTrue();
     running.putAll(Map.of("errors.retry.timeout", "6", "connection.password", "sesame"));
@@ -89,6 +137,7 @@ class PipelineTest {
   @CsvSource({
     "db\\.shop\\..*, db.shop.",
     "db[.].+, db.",
+    "db.shop.*, db.shop",
     "orders?, order",
     "a.*|b.*, ''",
     ".*, ''"

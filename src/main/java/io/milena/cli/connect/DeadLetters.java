@@ -7,9 +7,14 @@ import io.milena.cli.Failures;
 import io.milena.pipeline.message.PipelineStatus;
 import io.milena.pipeline.message.Ranges;
 import java.nio.ByteBuffer;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
@@ -33,6 +38,28 @@ final class DeadLetters implements AutoCloseable {
 
   private record Key(TopicPartition partition, ByteBuffer bytes) {}
 
+  /** A record in its place, by a digest of key and value. */
+  private record Original(TopicPartition partition, long offset, ByteBuffer digest) {
+    static Original of(Letter letter) {
+      return of(letter.origin(), letter.offset(), letter.record());
+    }
+
+    static Original of(
+        TopicPartition partition, long offset, ConsumerRecord<byte[], byte[]> record) {
+      try {
+        MessageDigest digest = MessageDigest.getInstance("SHA-256");
+        for (byte[] part : Arrays.asList(record.key(), record.value())) {
+          digest.update(
+              ByteBuffer.allocate(Integer.BYTES).putInt(0, part == null ? -1 : part.length));
+          digest.update(part == null ? new byte[0] : part);
+        }
+        return new Original(partition, offset, ByteBuffer.wrap(digest.digest()));
+      } catch (NoSuchAlgorithmException impossible) {
+        throw new IllegalStateException(impossible);
+      }
+    }
+  }
+
   DeadLetters(Workers workers, PipelineStatus status) {
     connection = workers.connection();
     consumer = workers.consumer();
@@ -49,13 +76,20 @@ final class DeadLetters implements AutoCloseable {
     read(starts, ends, record -> Letter.of(record, pipeline).ifPresent(action));
   }
 
-  /** Tells of the chosen ones whether their topic has a later record of the same key. */
+  /**
+   * Tells of the chosen ones whether their topic has a later record of the same key, or not their
+   * own: then a later one may be gone, too, or the letter is forged.
+   */
   Predicate<Letter> outdated(Predicate<Letter> chosen) {
     Map<Key, Long> latest = new HashMap<>();
+    Set<Original> missing = new HashSet<>();
     Map<TopicPartition, Long> from = new HashMap<>();
     forEach(letter -> {
-      if (chosen.test(letter) && letter.record().key() != null) {
-        latest.merge(key(letter), letter.offset(), Math::max);
+      if (chosen.test(letter)) {
+        missing.add(Original.of(letter));
+        if (letter.record().key() != null) {
+          latest.merge(key(letter), letter.offset(), Math::max);
+        }
         from.merge(letter.origin(), letter.offset(), Math::min);
       }
     });
@@ -66,16 +100,16 @@ final class DeadLetters implements AutoCloseable {
         from,
         consumer.endOffsets(from.keySet()),
         record -> {
+          TopicPartition partition = new TopicPartition(record.topic(), record.partition());
+          missing.remove(Original.of(partition, record.offset(), record));
           if (record.key() != null) {
-            latest.replace(
-                new Key(
-                    new TopicPartition(record.topic(), record.partition()),
-                    ByteBuffer.wrap(record.key())),
-                record.offset());
+            latest.replace(new Key(partition, ByteBuffer.wrap(record.key())), record.offset());
           }
         });
     return letter ->
-        letter.record().key() != null && latest.getOrDefault(key(letter), -1L) > letter.offset();
+        missing.contains(Original.of(letter))
+            || (letter.record().key() != null
+                && latest.getOrDefault(key(letter), -1L) > letter.offset());
   }
 
   private static Key key(Letter letter) {

@@ -15,6 +15,8 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
@@ -110,10 +112,16 @@ final class ErrorsCommand implements Callable<Integer> {
     long sent = letters.count(toSend.and(this::isChosen));
     long dropped = letters.count(this::isChosen) - sent;
     if (isRetry && outdated == null && dropped > 0) {
+      Set<String> topics = new TreeSet<>();
+      letters.forEach(letter -> {
+        if (isChosen(letter) && !toSend.test(letter)) {
+          topics.add(letter.origin().topic());
+        }
+      });
       throw new CliException(
           ExitCode.CONFLICT,
-          "for %d of %d there is a later record of the same key, which they would undo: say '--outdated drop' for rows of a table, '--outdated send' for events"
-              .formatted(dropped, sent + dropped));
+          "for %d of %d there is a later record of the same key, which they would undo, or they are not in %s as they were: say '--outdated drop' for rows of a table, '--outdated send' for events"
+              .formatted(dropped, sent + dropped, topics));
     }
     if (sent + dropped > 0) {
       letters.takeOut(this::isChosen, toSend);

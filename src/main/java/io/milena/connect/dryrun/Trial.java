@@ -48,7 +48,7 @@ final class Trial {
   Trial(Workplace worker, Pipeline pipeline) {
     this.worker = worker;
     this.pipeline = pipeline;
-    settings = ConnectorSettings.of(pipeline, worker.login());
+    settings = ConnectorSettings.of(pipeline, worker.group(), worker.login());
     findings.addAll(pipeline.faults());
     connector = find(worker.plugins(), setting(Pipeline.CONNECTOR));
   }

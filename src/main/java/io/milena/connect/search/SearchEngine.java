@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 import org.apache.kafka.connect.errors.ConnectException;
@@ -39,6 +40,12 @@ final class SearchEngine implements AutoCloseable {
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration BULK_TIMEOUT = Duration.ofSeconds(90);
   private static final int ANSWER_BYTES_MAX = 16 << 20;
+
+  /** Said with 400 of each document, whatever it is. */
+  private static final Pattern OF_THE_ENGINE =
+      Pattern.compile(
+          "^(Validation Failed: .*this action would add|no write index is defined|pipeline with id"
+              + " \\[|only write ops with)");
 
   private final SearchSettings settings;
   private final String url;
@@ -92,7 +99,7 @@ final class SearchEngine implements AutoCloseable {
       }
       String type = item.at("/error/type").asText();
       String reason = item.at("/error/reason").asText(type);
-      if (status != 400 || type.contains("index_")) {
+      if (status != 400 || type.contains("index_") || OF_THE_ENGINE.matcher(reason).find()) {
         // Busy, closed, read-only, not ours: as dead letters, all documents would go the same way.
         throw new RetriableException(
             "%s takes no documents now (%d %s): %s".formatted(url, status, type, reason));

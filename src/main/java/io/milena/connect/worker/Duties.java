@@ -40,8 +40,7 @@ final class Duties {
   private final Semaphore requests = new Semaphore(REQUESTS_MAX);
   private volatile boolean isLeaving;
 
-  Duties(Workplace worker, WorkerTopics topics, Operations operations, Troubles troubles)
-      throws IOException {
+  Duties(Workplace worker, WorkerTopics topics, Operations operations, Troubles troubles) {
     this.worker = worker;
     this.topics = topics;
     this.operations = operations;
@@ -58,12 +57,12 @@ final class Duties {
    *
    * @return the first report
    */
-  List<PipelineStatus> begin() throws IOException, InterruptedException {
+  List<PipelineStatus> begin() throws InterruptedException {
     Runtime.getRuntime().addShutdownHook(new Thread(this::leave, "milena-leave"));
     repeat("reports", WorkerReport.INTERVAL, this::report);
     repeat("requests", Duration.ZERO, () -> topics.requestsTo(worker.id()).forEach(this::take));
     if (directory.isPresent()) {
-      directory.get().look();
+      var _ = succeeds("directory", directory.get()::look);
       repeat("directory", LOOK_PAUSE, directory.get()::look);
     }
     return report();

@@ -37,10 +37,14 @@ final class FollowedDirectory {
   private List<PipelineFile> seen;
   private @Nullable List<PipelineFile> applied;
 
-  FollowedDirectory(Path directory, Operations operations) throws IOException {
+  FollowedDirectory(Path directory, Operations operations) {
     this.directory = directory;
     this.operations = operations;
-    seen = PipelineFile.read(directory);
+    try {
+      seen = PipelineFile.read(directory);
+    } catch (IOException _) {
+      seen = List.of(); // The first look tells of it.
+    }
   }
 
   /** Does what is due. Files count once two looks have found the same: editors write in steps. */

@@ -86,7 +86,15 @@ final class Operations {
   private Verdict apply(Pipeline pipeline, DryRun dryRun, boolean isDryRun)
       throws InterruptedException {
     Map<String, String> running = running(pipeline.name());
-    Map<String, String> wanted = ConnectorSettings.of(pipeline, worker.login());
+    String home = running.getOrDefault(ConnectorSettings.DIRECTORY, "");
+    if (pipeline.file().directory().isEmpty() && !home.isEmpty()) {
+      return refused(
+          pipeline,
+          "a pipeline of this name has its file in "
+              + home
+              + ": change that, or choose another name");
+    }
+    Map<String, String> wanted = ConnectorSettings.of(pipeline, worker.group(), worker.login());
     boolean isSame = running.equals(wanted) && pipeline.faults().isEmpty();
     DryRun.Result result =
         isSame && !isDryRun ? new DryRun.Result(List.of(), List.of()) : dryRun.of(pipeline);

@@ -35,6 +35,13 @@ final class PartWatch {
   private final Origin origin;
 
   private Restarts restarts = Restarts.NONE;
+
+  /**
+   * Where a sink has failed that names no record; else empty. Its system may be at fault, so it is
+   * tried on.
+   */
+  private String near = "";
+
   private @Nullable AbstractStatus<?> counted;
   private volatile boolean isRestartAsked;
   private long records;
@@ -89,7 +96,16 @@ final class PartWatch {
     if (status != counted) {
       counted = status;
       isRestartAsked = false;
-      restarts = restarts.failed(recordToBlame(trace), nowMs);
+      boolean mayBeRecord = !Causes.isPassing(trace);
+      restarts =
+          restarts.failed(
+              mayBeRecord && isIntolerance(trace) ? troubles.lastRecord(origin) : "", nowMs);
+      near =
+          mayBeRecord
+                  && restarts.record().isEmpty()
+                  && trace.contains("WorkerSinkTask.deliverMessages")
+              ? uncommitted()
+              : "";
       try (LoggingContext _ = WorkerLogs.of(origin.pipeline())) {
         LOG.warn("{}", cause(trace, nowMs));
       }
@@ -113,32 +129,19 @@ final class PartWatch {
 
   private String cause(String trace, long nowMs) {
     if (!restarts.isGivenUp()) {
-      return "%s (failure %d; tried again in %d s)"
+      return "%s (failure %d%s; tried again in %d s)"
           .formatted(
               Causes.sentence(trace),
               restarts.failures(),
+              near.isEmpty() ? "" : ", at " + near,
               Math.max(0, Math.ceilDiv(restarts.dueMs() - nowMs, 1_000)));
     }
-    return "failed twice at %s: %s. Mend that and 'bin/milena connect restart %s'%s"
-        .formatted(
-            restarts.record(),
-            Causes.sentence(trace),
-            origin.pipeline(),
-            isIntolerance(trace) ? ", or go past such records with errors.tolerance = all" : "");
+    return "failed twice at %s: %s. Mend that and 'bin/milena connect restart %s', or go past such records with errors.tolerance = all"
+        .formatted(restarts.record(), Causes.sentence(trace), origin.pipeline());
   }
 
   private static boolean isIntolerance(String trace) {
     return trace.contains("Tolerance exceeded");
-  }
-
-  private String recordToBlame(String trace) {
-    if (Causes.isPassing(trace)) {
-      return "";
-    }
-    if (isIntolerance(trace)) {
-      return troubles.lastRecord(origin);
-    }
-    return trace.contains("WorkerSinkTask.deliverMessages") ? uncommitted() : "";
   }
 
   /** A sink that just throws does not say at which record: at one behind what it has committed. */

@@ -1,14 +1,18 @@
 package io.milena.cli.connect;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.milena.node.TestNode;
 import io.milena.pipeline.message.PipelineStatus;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
@@ -30,6 +34,32 @@ class DeadLettersTest {
         first.takeOut(_ -> true, _ -> true);
         assertThatThrownBy(() -> second.takeOut(_ -> true, _ -> true))
             .hasMessageContaining("taken out meanwhile");
+      }
+    }
+  }
+
+  @Test
+  void aLetterThatIsNotWhatItsTopicHasIsNotTakenForCurrent(@TempDir Path directory)
+      throws Exception {
+    try (TestNode node = TestNode.start(directory, Map.of())) {
+      try (KafkaProducer<String, String> producer = node.producer(Map.of())) {
+        producer.send(new ProducerRecord<>("payments", "genuine")).get();
+        for (String value : List.of("genuine", "forged")) {
+          ProducerRecord<String, String> letter = new ProducerRecord<>("a-errors", value);
+          Map.of("topic", "payments", "partition", "0", "offset", "0", "connector.name", "a")
+              .forEach((name, said) ->
+                  letter.headers().add("__connect.errors." + name, Utils.utf8(said)));
+          producer.send(letter).get();
+        }
+      }
+      try (DeadLetters letters =
+          new DeadLetters(
+              CommandLine.populateCommand(new Workers(), "--bootstrap", node.bootstrap()),
+              new PipelineStatus("a", "sink", "", List.of(), "a-errors", 2, "", List.of()))) {
+        Predicate<Letter> outdated = letters.outdated(_ -> true);
+        List<Boolean> verdicts = new ArrayList<>();
+        letters.forEach(letter -> verdicts.add(outdated.test(letter)));
+        assertThat(verdicts).containsExactly(false, true);
       }
     }
   }

@@ -113,6 +113,15 @@ class SearchSinkTaskTest {
         .isInstanceOf(RetriableException.class);
   }
 
+  @Test
+  void anAliasWithoutAnIndexMakesNoDeadLetters() {
+    answers.add(
+        "{\"items\": [{\"index\": {\"status\": 400, \"error\": {\"reason\": \"no write index is"
+            + " defined for alias [t]\"}}}]}");
+    assertThatThrownBy(() -> task.put(List.of(record(0, "a", Map.of()))))
+        .isInstanceOf(RetriableException.class);
+  }
+
   private void answer(int... statuses) {
     answers.add(
         IntStream.of(statuses)

@@ -38,4 +38,10 @@ class WorkerSettingsTest {
     assertThat(of(Map.of("rest.extension.classes", "a.Mine")))
         .containsEntry("rest.extension.classes", "a.Mine," + RestGuard.class.getName());
   }
+
+  /** With Kafka's minute a new sink has no offsets, and no lag, for that long. */
+  @Test
+  void offsetsAreCommittedWithinSeconds() {
+    assertThat(Integer.parseInt(of(Map.of()).get("offset.flush.interval.ms"))).isLessThan(10_000);
+  }
 }

@@ -110,7 +110,9 @@ public final class GrantCommand implements Callable<Integer> {
         }
         List<Need> own =
             Need.of(
-                group.group(), ConnectorSettings.of(pipeline, Set.of()), pipeline.readsTopics());
+                group.group(),
+                ConnectorSettings.of(pipeline, group.group(), Set.of()),
+                pipeline.readsTopics());
         if (own.stream().anyMatch(need -> need.resource().name().matches("\\*|.*\\$\\{.*"))) {
           throw CliException.usage(
               file.fileName()
