@@ -53,7 +53,8 @@ record NodeAccess(Guard guard, Credentials credentials, TokenHandlers.Settings t
         AuthorizerSettings.tokens(
             values,
             config.isSecured()
-                ? new NodeCertificates(config.dataDirectory()).derive("delegation tokens")
+                ? new NodeCertificates(config.dataDirectory())
+                    .derive(secret.derive("delegation tokens"))
                 : "");
     QuotaManager quotas = NodeSettings.quotas(values);
     metadata.subscribe(quotas);

@@ -257,12 +257,12 @@ public final class NetworkLoop implements Executor {
   /** Serves a connection from now on; on the loop's thread. */
   void adopt(SocketChannel channel, long id, InetSocketAddress peer, ListenAddress listener)
       throws IOException {
+    SelectionKey key = channel.register(selector, SelectionKey.OP_READ);
     TlsContext tls = listener.security().tls();
     Transport transport =
         tls == null
             ? new PlainTransport(channel)
             : TlsTransport.accepted(channel, peer.getAddress(), tls, pool, this::tlsBuffers);
-    SelectionKey key = channel.register(selector, SelectionKey.OP_READ);
     Connection connection = new Connection(this, id, peer, listener, transport, key);
     key.attach(connection);
     connections.add(connection);

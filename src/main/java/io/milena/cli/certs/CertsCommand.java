@@ -30,7 +30,7 @@ import picocli.CommandLine.Mixin;
           + SecuredDefaults.TRUSTED
           + "."
     },
-    subcommands = {RenewCommand.class, UseCommand.class},
+    subcommands = {RenewCommand.class, UseCommand.class, InitCommand.class},
     footerHeading = "%nExamples:%n",
     footer = {
       "  bin/milena certs",

@@ -20,9 +20,13 @@ final class SecuredNodes {
               + " MILENA_DATA, else 'data' here.")
   private @Nullable Path data;
 
+  DataDirectory directory() {
+    return new DataDirectory(data == null ? DataDirectory.defaultPath() : data);
+  }
+
   /** One for each node. */
   List<NodeCertificates> certificates() {
-    DataDirectory directory = new DataDirectory(data == null ? DataDirectory.defaultPath() : data);
+    DataDirectory directory = directory();
     List<NodeCertificates> found =
         directory.nodes().stream()
             .map(node -> new NodeCertificates(node.path()))

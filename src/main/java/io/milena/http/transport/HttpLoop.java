@@ -328,6 +328,9 @@ public final class HttpLoop {
     try {
       listener.close();
       for (SelectionKey key : selector.keys()) {
+        if (key.attachment() instanceof HttpSocket socket) {
+          socket.abandon();
+        }
         key.channel().close();
       }
       selector.close();

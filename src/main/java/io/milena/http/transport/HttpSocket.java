@@ -456,7 +456,7 @@ public final class HttpSocket {
   }
 
   /** Ends it while nobody owns it, or somebody may be about to: what they do with it fails. */
-  private void abandon() {
+  void abandon() {
     if (tls != null) {
       tls.freeEngine();
     }

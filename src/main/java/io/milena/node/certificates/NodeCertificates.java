@@ -97,7 +97,7 @@ public final class NodeCertificates {
   }
 
   /** Begins with a new authority, for a cluster that is founded. */
-  void found(String clusterId, Instant now) throws IOException {
+  public void found(String clusterId, Instant now) throws IOException {
     CertificateAuthority authority =
         CertificateAuthority.create("Milena cluster " + clusterId, now, LIFE_OF_AUTHORITY);
     begin(authority, Pem.of(List.of(authority.certificate())));

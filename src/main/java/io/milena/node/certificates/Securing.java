@@ -37,7 +37,7 @@ public final class Securing {
       if (!certificates.hasAuthority()) {
         if (!isAlone) {
           throw StartupException.wrongConfiguration(
-              "the cluster's authority is not in %s, and this node is one of several, which must have the same: copy ca.key, ca.pem and trusted.pem there from a node that was started with --secure"
+              "the cluster's authority is not in %s, and this node is one of several, which must have the same: copy ca.key, ca.pem and trusted.pem there from a node that has them; if none has, 'bin/milena certs init --data DIR' makes them at one"
                   .formatted(SecuredDefaults.directory(config.dataDirectory())));
         }
         certificates.found(clusterId, Instant.now());

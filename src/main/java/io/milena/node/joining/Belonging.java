@@ -211,8 +211,11 @@ public record Belonging(
     Optional<KnownNodes> known = read(data);
     List<ClusterInfo.Member> members = known.map(KnownNodes::members).orElse(List.of());
     ClusterSecret secret = ownedSecret(config, data, clusterId);
+    // Until a secured node has made its certificates, it would ask without TLS.
     Optional<ClusterInfo> asked =
-        ClusterSearch.ofMember(config, secret).askOnce(OWNER_ASK_TIMEOUT_MS);
+        config.isSecured() && config.security().ofNodes() == null
+            ? Optional.empty()
+            : ClusterSearch.ofMember(config, secret).askOnce(OWNER_ASK_TIMEOUT_MS);
     if (asked.isPresent() && !asked.get().clusterId().equals(clusterId)) {
       throw StartupException.wrongConfiguration(
           "data directory "

@@ -44,11 +44,8 @@ public final class TlsTransport implements Transport {
   /** No version allows a longer one with the ciphers of today (RFC 8446, 5.2; RFC 5246, 6.2.3). */
   private static final int RECORD_BYTES_MAX = 16 * 1024 + 320;
 
-  /**
-   * A record of a handshake that is no longer has neither a signature nor a certificate, and asks
-   * for none.
-   */
-  private static final int CHEAP_RECORD_BYTES = 80;
+  /** Of the record that ends a handshake of TLS 1.3: it is not worth another thread. */
+  private static final int FINISHED_BYTES_MAX = 80;
 
   private static final int ALERT_RECORD = 0x15;
   private static final int HANDSHAKE_RECORD = 0x16;
@@ -273,7 +270,7 @@ public final class TlsTransport implements Transport {
       chooseContext(source);
       if (ofNative != null
           && isWhole(source, 0, source.limit())
-          && recordBytes(source, 0) > CHEAP_RECORD_BYTES) {
+          && (source.get(0) == HANDSHAKE_RECORD || recordBytes(source, 0) > FINISHED_BYTES_MAX)) {
         byte[] record = new byte[recordBytes(source, 0)];
         source.get(record);
         toCompute = ByteBuffer.wrap(record);
@@ -379,8 +376,9 @@ public final class TlsTransport implements Transport {
                 yield true;
               }
               case CLOSED -> {
-                isEnded = true;
-                yield true;
+                // BoringSSL says so once this side has ended, too, and reads on.
+                isEnded = engine.isInboundDone() || result.bytesConsumed() == 0;
+                yield isEnded;
               }
             };
       }
