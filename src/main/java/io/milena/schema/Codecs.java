@@ -3,6 +3,8 @@ package io.milena.schema;
 import io.milena.common.Clock;
 import io.milena.schema.payload.Codec;
 import io.milena.schema.payload.InvalidPayloadException;
+import io.milena.schema.type.JsonSchema;
+import io.milena.schema.type.ParsedSchema;
 import java.util.LinkedHashMap;
 import java.util.function.Supplier;
 
@@ -16,6 +18,7 @@ public final class Codecs {
   private static final long WEIGHT_MAX = 2_000_000;
 
   private static final int WEIGHT_MIN = 500;
+  private static final int INSTRUCTION_WEIGHT = 5;
 
   private final Clock clock;
 
@@ -65,7 +68,10 @@ public final class Codecs {
       throw new InvalidPayloadException(String.valueOf(missing.getMessage()));
     }
     try {
-      Codec codec = Codec.of(schemas.parse(content, false), clock);
+      ParsedSchema parsed = schemas.parse(content, false);
+      Codec codec = Codec.of(parsed, clock);
+      size +=
+          parsed instanceof JsonSchema json ? INSTRUCTION_WEIGHT * json.patternInstructions() : 0;
       return new Kept(content, () -> codec, size);
     } catch (RegistryException | InvalidPayloadException wrong) {
       return new Kept(

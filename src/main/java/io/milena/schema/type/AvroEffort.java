@@ -94,6 +94,13 @@ final class AvroEffort {
                     return written == null ? 1 : messages(each.schema(), written.schema());
                   })
                   .sum();
+          case ENUM -> {
+            // One message may list them all.
+            if (!reader.getEnumSymbols().equals(writer.getEnumSymbols())) {
+              messages += writer.getEnumSymbols().stream().mapToLong(String::length).sum();
+            }
+            yield 0;
+          }
           default -> 0;
         };
   }

@@ -84,6 +84,12 @@ public record JsonSchema(
     throw new InvalidSchemaException("it is neither an object nor a truth value");
   }
 
+  /** How many instructions its patterns may come to, which its length does not tell. */
+  public long patternInstructions() {
+    return LinearPatterns.sizeIn(root)
+        + referred.stream().map(Document::root).mapToLong(LinearPatterns::sizeIn).sum();
+  }
+
   Part start() {
     return new Part(root, new Document("", root));
   }

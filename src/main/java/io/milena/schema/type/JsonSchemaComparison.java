@@ -2,16 +2,19 @@ package io.milena.schema.type;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.BooleanNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.networknt.schema.JsonSchemaException;
 import io.milena.schema.type.JsonSchema.Part;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,10 +27,16 @@ import org.jspecify.annotations.Nullable;
  */
 final class JsonSchemaComparison {
 
-  /** Pairs of demands that are looked at: some can be built for which it would never end. */
-  private static final int STEPS_MAX = 20_000;
+  /**
+   * Pairs of demands that are looked at, and differences: some can be built for which it would
+   * never end.
+   */
+  private static final int STEPS_MAX = 50_000;
 
   private static final int DIFFERENCES_MAX = 50;
+
+  /** Of a path, and of what is said about it. */
+  private static final int TEXT_MAX = 200;
 
   private static final String TOO_INTRICATE = "the schemas are too intricate to be compared";
 
@@ -122,7 +131,7 @@ final class JsonSchemaComparison {
       return List.of();
     }
     if (isFalse(to.schema())) {
-      return List.of(path + ": nothing is allowed there any more");
+      return List.of(shortened(path) + ": nothing is allowed there any more");
     }
     Pair pair = new Pair(from, to);
     List<String> before = known.putIfAbsent(pair, List.of());
@@ -132,12 +141,22 @@ final class JsonSchemaComparison {
     List<Demand> given = demands(from, writer);
     List<String> differences = new ArrayList<>();
     for (Demand demand : demands(to, reader)) {
-      differences.addAll(follows(given, demand, path));
+      differences.addAll(follows(given, demand, shortened(path)));
     }
     // Parts that are used twice would double them at each level.
     List<String> first = differences.stream().limit(DIFFERENCES_MAX).toList();
     known.put(pair, first);
     return first;
+  }
+
+  private static String shortened(String text) {
+    return text.length() <= TEXT_MAX ? text : "…" + text.substring(text.length() - TEXT_MAX);
+  }
+
+  private void step() {
+    if (++steps > STEPS_MAX) {
+      throw new JsonSchemaException(TOO_INTRICATE);
+    }
   }
 
   private static boolean isTrue(JsonNode schema) {
@@ -179,8 +198,9 @@ final class JsonSchemaComparison {
   /** Differences to the demand that comes closest. */
   private List<String> follows(List<Demand> given, Demand demand, String path) {
     List<String> least = null;
-    for (Demand each : given) {
-      List<String> differences = follows(each, demand, path);
+    // Choices stand behind a schema's own keywords, and most likely follow from choices.
+    for (Demand each : demand.isChoice() ? given.reversed() : given) {
+      List<String> differences = follows(each, given, demand, path);
       if (differences.isEmpty()) {
         return differences;
       }
@@ -189,10 +209,8 @@ final class JsonSchemaComparison {
     return least == null ? List.of() : least;
   }
 
-  private List<String> follows(Demand given, Demand demand, String path) {
-    if (++steps > STEPS_MAX) {
-      return List.of(TOO_INTRICATE);
-    }
+  private List<String> follows(Demand given, List<Demand> all, Demand demand, String path) {
+    step();
     if (given.isChoice()) {
       List<String> differences = new ArrayList<>();
       for (Part each : given.choices()) {
@@ -206,29 +224,55 @@ final class JsonSchemaComparison {
     Part own = given.choices().getFirst();
     return demand.isChoice()
         ? oneOf(own, demand.choices(), path)
-        : new Keywords(own, demand.choices().getFirst(), path).differences();
+        : new Keywords(own, all, demand.choices().getFirst(), path).differences();
   }
 
   private List<String> oneOf(Part from, List<Part> choices, String path) {
-    for (Part each : choices) {
-      if (compare(from, each, path).isEmpty()) {
-        return List.of();
+    if (fits(from, choices, path)) {
+      return List.of();
+    }
+    List<Part> cases = cases(from);
+    return !cases.isEmpty() && cases.stream().allMatch(each -> fits(each, choices, path))
+        ? List.of()
+        : List.of(path + ": what was one of several choices is none any more");
+  }
+
+  /** An equal choice is tried first: most stay as they are, and there may be hundreds. */
+  private boolean fits(Part from, List<Part> choices, String path) {
+    return Stream.concat(
+            choices.stream().filter(each -> each.schema().equals(from.schema())), choices.stream())
+        .anyMatch(each -> compare(from, each, path).isEmpty());
+  }
+
+  /** A schema for each of its values, or else of its types; none where it has just one. */
+  private List<Part> cases(Part part) {
+    String keyword = part.schema().path("enum").size() > 1 ? "enum" : "type";
+    List<Part> cases = new ArrayList<>();
+    if (part.schema() instanceof ObjectNode whole && whole.path(keyword).size() > 1) {
+      for (JsonNode each : whole.path(keyword)) {
+        steps += whole.size();
+        step();
+        ObjectNode one = whole.objectNode().setAll(whole);
+        one.putArray(keyword).add(each);
+        cases.add(new Part(one, part.document()));
       }
     }
-    return List.of(path + ": what was one of several choices is none any more");
+    return cases;
   }
 
   /** A schema's own keywords, without choices and references. */
   private final class Keywords {
 
     private final Part from;
+    private final List<Demand> beside;
     private final Part to;
     private final JsonNode given;
     private final JsonNode demanded;
     private final String path;
     private final List<String> differences = new ArrayList<>();
 
-    Keywords(Part from, Part to, String path) {
+    Keywords(Part from, List<Demand> beside, Part to, String path) {
+      this.beside = beside;
       this.from = from;
       this.to = to;
       this.given = from.schema();
@@ -237,7 +281,8 @@ final class JsonSchemaComparison {
     }
 
     private void differ(String keyword, String what) {
-      differences.add("%s/%s: %s".formatted(path, keyword, what));
+      step();
+      differences.add("%s/%s: %s".formatted(path, shortened(keyword), shortened(what)));
     }
 
     List<String> differences() {
@@ -275,7 +320,17 @@ final class JsonSchemaComparison {
           differ(keyword, given.has(keyword) ? "it has changed" : "it was not demanded");
         }
       }
+      referredByAlike();
       return differences;
+    }
+
+    /** The same words may refer to what has changed. */
+    private void referredByAlike() {
+      for (String keyword : List.of("contains", "propertyNames", "then", "else")) {
+        if (demanded.has(keyword) && demanded.get(keyword).equals(given.get(keyword))) {
+          differences.addAll(compare(part(from, keyword), part(to, keyword), path + "/" + keyword));
+        }
+      }
     }
 
     private static Set<String> types(JsonNode schema) {
@@ -337,7 +392,7 @@ final class JsonSchemaComparison {
         differ("enum", "any value may have been written");
         return;
       }
-      missing.removeAll(values(demanded));
+      missing.removeAll(new HashSet<>(values(demanded)));
       if (!missing.isEmpty()) {
         differ("enum", missing + " may have been written");
       }
@@ -451,9 +506,17 @@ final class JsonSchemaComparison {
       }
       if (given.path("properties").has(name) || !isTrue(before.schema())) {
         differences.addAll(found);
-      } else if (!isLenient) {
-        differences.add(place + ": it is new, but any value may have been written under this name");
+      } else if (!isLenient || isNamedBeside(name)) {
+        differ(
+            "properties/" + name, "it is new, but any value may have been written under this name");
       }
+    }
+
+    /** Then it is not new, and has to go with what is said of it there. */
+    private boolean isNamedBeside(String name) {
+      return beside.stream()
+          .flatMap(each -> each.choices().stream())
+          .anyMatch(each -> each.schema().path("properties").has(name));
     }
 
     private Part property(Part object, String name) {

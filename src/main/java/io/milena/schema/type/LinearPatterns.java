@@ -1,5 +1,6 @@
 package io.milena.schema.type;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;
@@ -23,10 +24,15 @@ final class LinearPatterns implements RegularExpressionFactory {
   /** Instructions times characters of one match: a second or two at worst. */
   private static final long WORK_MAX = 100_000_000;
 
-  /** A quotation, an escape, a class, a repetition with its counts, or any other character. */
+  /**
+   * Flags, a quotation, an escape, a class, a repetition with its counts, or any other character.
+   */
   private static final Pattern TOKEN =
       Pattern.compile(
-          "(?s)\\\\Q.*?\\\\E|\\\\x\\{\\w*\\}|\\\\.|\\[\\^?\\]?(?:\\[:\\^?\\w+:\\]|\\\\.|[^\\]])*\\]?|\\{(\\d{1,4})(?:,(\\d{1,4})?)?\\}|.");
+          "(?s)\\(\\?[imsU-]*\\)|\\\\Q.*?\\\\E|\\\\x\\{\\w*\\}|\\\\.|\\[\\^?\\]?(?:\\[:\\^?\\w+:\\]|\\\\.|[^\\]])*\\]?|\\{(\\d{1,4})(?:,(\\d{1,4})?)?\\}|.");
+
+  /** A repetition behind such a token repeats what stands before it. */
+  private static final Pattern NO_OPERAND = Pattern.compile("[*+?]|\\(\\?.*|\\\\Q\\\\E");
 
   private final Map<String, RegularExpression> compiled = new ConcurrentHashMap<>();
   private final AtomicLong size = new AtomicLong();
@@ -56,6 +62,20 @@ final class LinearPatterns implements RegularExpressionFactory {
     }
   }
 
+  /**
+   * The instructions at most that repetitions in a schema come to, if all its texts are patterns.
+   */
+  static long sizeIn(JsonNode schema) {
+    long total = schema.asText().contains("{") ? size(schema.asText()) : 0;
+    for (Map.Entry<String, JsonNode> each : schema.properties()) {
+      total += each.getKey().contains("{") ? size(each.getKey()) : 0;
+    }
+    for (JsonNode each : schema) {
+      total += sizeIn(each);
+    }
+    return Math.min(total, SIZE_MAX);
+  }
+
   /** About how many instructions a pattern has once its repetitions are written out. */
   private static long size(String regex) {
     ArrayDeque<Long> groups = new ArrayDeque<>();
@@ -66,6 +86,8 @@ final class LinearPatterns implements RegularExpressionFactory {
       if (count != null) {
         total += last * Long.parseLong(count);
         last += last * Long.parseLong(count);
+      } else if (NO_OPERAND.matches(token.group())) {
+        total++;
       } else if (token.group().equals("(")) {
         groups.push(total++);
       } else if (token.group().equals(")") && !groups.isEmpty()) {

@@ -46,6 +46,16 @@ final class ProtobufComparison {
             compare(name, message, other);
           }
         });
+    writer
+        .types()
+        .forEach((name, type) -> {
+          if (!now.containsKey(name)
+              && type instanceof MessageElement imported
+              && reader.types().get(name) instanceof MessageElement other
+              && !imported.equals(other)) {
+            compare(name, imported, other);
+          }
+        });
     return differences;
   }
 

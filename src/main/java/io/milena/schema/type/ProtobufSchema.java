@@ -83,7 +83,13 @@ public record ProtobufSchema(
 
   static ProtoFileElement read(String text) throws InvalidSchemaException {
     try {
-      return ProtoParser.Companion.parse(Location.get("schema.proto"), text);
+      ProtoFileElement file = ProtoParser.Companion.parse(Location.get("schema.proto"), text);
+      if (prefix(file).length() > FULL_NAME_MAX
+          || file.getServices().stream()
+              .anyMatch(each -> each.getName().length() > FULL_NAME_MAX)) {
+        throw new InvalidSchemaException("a name has more than " + FULL_NAME_MAX + " characters");
+      }
+      return file;
     } catch (IllegalStateException | IllegalArgumentException | IndexOutOfBoundsException wrong) {
       throw new InvalidSchemaException(String.valueOf(wrong.getMessage()));
     }

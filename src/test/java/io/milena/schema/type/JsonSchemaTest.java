@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -57,6 +59,11 @@ class JsonSchemaTest {
           {'allOf':[{'maxLength':3},{'minLength':1}]}          | {'allOf':[{'maxLength':3}]}                           | reads
           {'allOf':[{'maxLength':3}]}                          | {'allOf':[{'maxLength':3},{'minLength':1}]}           | fails
           {'not':{'type':['string','null']}}                   | {'not':{'type':'string'}}                             | reads
+          {'type':['string','null']}                           | {'anyOf':[{'type':'string'},{'type':'null'}]}         | reads
+          {'type':['string','number']}                         | {'anyOf':[{'type':'string'},{'type':'null'}]}         | fails
+          {'enum':['a','b']}                                   | {'oneOf':[{'const':'a'},{'const':'b'}]}               | reads
+          {'enum':['a','c']}                                   | {'oneOf':[{'const':'a'},{'const':'b'}]}               | fails
+          {'then':{'$ref':'#/$defs/n'},'$defs':{'n':{}}}       | {'then':{'$ref':'#/$defs/n'},'$defs':{'n':{'const':1}}} | fails
           {'not':{'type':'string'}}                            | {'not':{'type':['string','null']}}                    | fails
           {'$ref':'#/definitions/n','definitions':{'n':{'type':'integer'}}} | {'type':'number'}                        | reads
           {'$ref':'#/$defs/n','$defs':{'n':{'type':'string'}}} | {'type':'number'}                                     | fails
@@ -126,5 +133,50 @@ class JsonSchemaTest {
           """)
   void whatIsNoSchemaIsRefused(String text, String why) {
     assertThatThrownBy(() -> parse(text)).hasMessageContaining(why);
+  }
+
+  private static String many(String pattern, int count) {
+    return IntStream.range(0, count).mapToObj(pattern::formatted).collect(Collectors.joining(","));
+  }
+
+  @Test
+  void hundredsOfChoicesMayStayOrGrow() throws Exception {
+    String codes = "{'oneOf':[%s]}";
+    assertThat(
+            parse(codes.formatted(many("{'const':%d}", 501)))
+                .incompatibilities(parse(codes.formatted(many("{'const':%d}", 500)))))
+        .isEmpty();
+  }
+
+  @Test
+  void whatWouldFillTheHeapIsCutShort() throws Exception {
+    ParsedSchema open = parse("{'properties':{'a':{}}}");
+    for (String nothing : List.of("(?i)", "?(?i)", "\\\\Q\\\\E")) {
+      assertThat(
+              parse("{'patternProperties':{'a{999}%1$s{999}%1$s{999}':{}}}".formatted(nothing))
+                  .incompatibilities(open))
+          .singleElement()
+          .asString()
+          .contains("too intricate");
+    }
+    String name = "n".repeat(40_000);
+    assertThat(
+            parse("{'properties':{'%s':{'required':[%s]}}}".formatted(name, many("'r%d'", 20_000)))
+                .incompatibilities(open))
+        .singleElement()
+        .asString()
+        .hasSizeLessThan(1_000);
+  }
+
+  @Test
+  void leniencyDoesNotTakeAChangedPropertyForANewOne() throws Exception {
+    String wrapped = "{'type':'object','allOf':[{'properties':{'id':{'type':'%s'}%s}}]}";
+    ParsedSchema writer = parse(wrapped.formatted("string", ""));
+    assertThat(parse(wrapped.formatted("integer", "")).lenientIncompatibilities(writer))
+        .isNotEmpty();
+    assertThat(
+            parse(wrapped.formatted("string", ",'new':{'type':'null'}"))
+                .lenientIncompatibilities(writer))
+        .isEmpty();
   }
 }

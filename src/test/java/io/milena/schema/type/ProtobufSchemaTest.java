@@ -163,4 +163,18 @@ class ProtobufSchemaTest {
     assertThat(again.text("serialized")).isEqualTo(schema.text("serialized"));
     assertThatThrownBy(() -> parse("AAAA")).hasMessageContaining("neither text nor a descriptor");
   }
+
+  @Test
+  void whatIsImportedIsComparedToo() throws Exception {
+    assertThat(withAmount("string").incompatibilities(withAmount("int32"))).isNotEmpty();
+    assertThat(withAmount("int64").incompatibilities(withAmount("int32"))).isEmpty();
+  }
+
+  private static ParsedSchema withAmount(String type) throws InvalidSchemaException {
+    return ParsedSchema.of(
+        "PROTOBUF",
+        file("import \"money.proto\"; message Order { Money sum = 1; }"),
+        List.of(new Referred("money.proto", file("message Money { " + type + " amount = 1; }"))),
+        true);
+  }
 }
