@@ -31,6 +31,9 @@ final class SecurityRules {
   private static final int ITERATIONS_MIN = 4096;
   private static final int ITERATIONS_MAX = 16384;
 
+  private static final int TOKENS_MAX = 1_000;
+  private static final int TOKEN_NAMES_MAX = 1_000;
+
   private SecurityRules() {}
 
   static Decision<MetadataReply.ItemResults<String>> createAcls(
@@ -179,8 +182,25 @@ final class SecurityRules {
     image.security().delegationTokens().values().stream()
         .filter(token -> token.expiresMs() < command.token().issuedMs())
         .forEach(token -> add(draft, new SecurityRecord.DelegationTokenRemoved(token.id())));
+    if (isTooMuch(draft.image(), command.token())) {
+      return draft.decided(
+          new MetadataReply.Done(
+              Errors.POLICY_VIOLATION,
+              "A user may have asked for %d tokens, each with %d characters of names"
+                  .formatted(TOKENS_MAX, TOKEN_NAMES_MAX)));
+    }
     add(draft, new SecurityRecord.DelegationTokenSet(command.token()));
     return draft.decided(new MetadataReply.Done(Errors.NONE, ""));
+  }
+
+  /** A token takes no right, and stays in the heap of every node. */
+  private static boolean isTooMuch(MetadataImage image, DelegationToken token) {
+    return token.owner().toString().length() + token.renewers().toString().length()
+            > TOKEN_NAMES_MAX
+        || image.security().delegationTokens().values().stream()
+                .filter(other -> other.requester().equals(token.requester()))
+                .count()
+            >= TOKENS_MAX;
   }
 
   static Decision<MetadataReply.Done> changeToken(

@@ -127,6 +127,7 @@ final class Connection {
   private boolean dirty;
   private boolean lastProduceWaited;
   private int stalledWrites;
+  private final long acceptedNanos;
   private long lastActiveNanos;
 
   Connection(
@@ -156,6 +157,7 @@ final class Connection {
       this.loginTimeout = loop.schedule(LOGIN_MS_MAX, this::loginIsLate);
     }
     this.lastActiveNanos = loop.nowNanos();
+    this.acceptedNanos = lastActiveNanos;
     this.throttle = new Throttle(this, loop);
   }
 
@@ -198,6 +200,10 @@ final class Connection {
 
   boolean isClosed() {
     return closed;
+  }
+
+  boolean isOpenSince(long nanos) {
+    return acceptedNanos - nanos <= 0;
   }
 
   boolean isIdleSince(long nanos) {

@@ -55,6 +55,9 @@ public final class NetworkLoop implements Executor {
   /** So many connections may always wait to be served. */
   static final int STRANGERS_MIN = 256;
 
+  /** Twice what one may hold in the midst of a handshake or a login. */
+  private static final int HEAP_BYTES_PER_STRANGER = 64 * 1024;
+
   /** Each of them for so long, however many there are. */
   static final long STRANGER_MS = 1_000;
 
@@ -294,13 +297,14 @@ public final class NetworkLoop implements Executor {
    */
   private static int strangersMax(WireConfig config) {
     int all = Math.min(config.connections().max(), FileBudget.ofProcess().connectionsMax());
-    return Math.max(STRANGERS_MIN, all / 2) / config.networkThreads();
+    int held = (int) (Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_STRANGER);
+    return Math.max(STRANGERS_MIN, Math.min(all / 2, held)) / config.networkThreads();
   }
 
   /** Those that have long had their time; a burst of clients is served first. */
   private void closeStrangers() {
     long since = clock.monotonicNanos() - TimeUnit.MILLISECONDS.toNanos(STRANGER_MS);
-    while (strangers.size() > strangersMax && strangers.getFirst().isIdleSince(since)) {
+    while (strangers.size() > strangersMax && strangers.getFirst().isOpenSince(since)) {
       strangers
           .getFirst()
           .closeWithWarning(

@@ -5,8 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import io.milena.common.Clock;
 import io.milena.node.TestNode;
 import io.milena.security.TokenProvider;
+import io.milena.wire.login.Credentials;
+import io.milena.wire.login.SaslConfig;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
@@ -184,5 +187,14 @@ class HttpLoginsTest {
             .header("Origin", origin)
             .header("Access-Control-Request-Method", "GET")
             .header("Access-Control-Request-Headers", "authorization"));
+  }
+
+  @Test
+  void aListenerWithoutLoginsBringsNoUnsignedTokens() {
+    Map<String, String> settings = Map.of("sasl.enabled.mechanisms", "OAUTHBEARER");
+    assertThat(
+            SaslConfig.ofRequests("MTLS", false, settings, Credentials.NONE, Clock.system())
+                .takesTokens())
+        .isFalse();
   }
 }

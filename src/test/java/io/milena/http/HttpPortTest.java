@@ -419,7 +419,7 @@ class HttpPortTest {
         "Sec-Fetch-Site: cross-site, Referer: https://console.example/a, Sec-Fetch-Dest: image |"
             + " 404",
         "Sec-Fetch-Site: cross-site, Sec-Fetch-Mode: navigate, Sec-Fetch-Dest: iframe | 403",
-        "Sec-Fetch-Site: cross-site, Sec-Fetch-Mode: navigate, Sec-Fetch-Dest: document | 404",
+        "Sec-Fetch-Site: cross-site, Sec-Fetch-Mode: navigate, Sec-Fetch-Dest: document | 403",
         // An EventSource: of the port's own page, of a page that is named, of another.
         "Sec-Fetch-Site: same-origin, Sec-Fetch-Mode: cors, Sec-Fetch-Dest: empty | 404",
         "Sec-Fetch-Site: cross-site, Origin: https://console.example, Sec-Fetch-Dest: empty | 404",

@@ -13,6 +13,7 @@ import io.milena.metadata.image.security.Acl;
 import io.milena.metadata.image.security.DelegationToken;
 import io.milena.metadata.image.security.QuotaEntity;
 import io.milena.metadata.image.security.ScramCredentialImage;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -187,6 +188,18 @@ class SecurityRulesTest {
     assertThat(
             group.submit(new MetadataCommand.ChangeDelegationToken("a", Optional.of(99L))).error())
         .isEqualTo(Errors.DELEGATION_TOKEN_NOT_FOUND);
+  }
+
+  @Test
+  void nobodyFillsTheMetadataWithTokens() {
+    DelegationToken large =
+        new DelegationToken("large", ANA, ANA, Collections.nCopies(1_000, ANA), 1, 90, 100);
+    assertThat(group.submit(new MetadataCommand.CreateDelegationToken(large)).error())
+        .isEqualTo(Errors.POLICY_VIOLATION);
+    for (int i = 0; i < 1_010; i++) {
+      group.submit(new MetadataCommand.CreateDelegationToken(token("t" + i, 1, 90)));
+    }
+    assertThat(group.image().security().delegationTokens()).hasSize(1_000);
   }
 
   private static DelegationToken token(String id, long issuedMs, long expiresMs) {

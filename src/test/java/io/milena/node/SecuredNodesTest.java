@@ -42,10 +42,18 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.acl.AccessControlEntry;
+import org.apache.kafka.common.acl.AclBinding;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.DelegationTokenAuthorizationException;
 import org.apache.kafka.common.errors.SaslAuthenticationException;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.resource.PatternType;
+import org.apache.kafka.common.resource.ResourcePattern;
+import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.security.token.delegation.DelegationToken;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -133,6 +141,29 @@ class SecuredNodesTest {
                 token.tokenInfo().tokenId(), Base64.getEncoder().encodeToString(token.hmac())));
 
     refuseLogin(settings);
+  }
+
+  @Test
+  void rightsOnTokensMakeNoNode() throws Exception {
+    first.setPassword("clerk", "secret");
+    second.setPassword("clerk", "secret");
+    access.joinToken(Duration.ofHours(1));
+    try (Admin admin = access.admin();
+        Admin clerk = access.as("clerk", "secret").admin()) {
+      admin
+          .createAcls(
+              List.of(
+                  new AclBinding(
+                      new ResourcePattern(ResourceType.USER, "*", PatternType.LITERAL),
+                      new AccessControlEntry(
+                          "User:clerk", "*", AclOperation.ALL, AclPermissionType.ALLOW))))
+          .all()
+          .get();
+      assertThat(admin.describeDelegationToken().delegationTokens().get()).isNotEmpty();
+      assertThat(clerk.describeDelegationToken().delegationTokens().get()).isEmpty();
+      assertThatThrownBy(() -> access.as("clerk", "secret").joinToken(Duration.ofHours(1)))
+          .hasCauseInstanceOf(DelegationTokenAuthorizationException.class);
+    }
   }
 
   private static void refuseLogin(Map<String, String> settings) {

@@ -211,6 +211,16 @@ class SaslListenerTest {
         .contains("Heartbeat", "without having logged in", "security.protocol");
   }
 
+  @Test
+  void aLongMessageIsNotKeptForAStranger() throws Exception {
+    try (WireClient client = server.connect()) {
+      agree(client, 1);
+      client.send(authenticate(new byte[5_000]));
+      assertThat(client.isClosedByServer()).isTrue();
+    }
+    assertThat(warnings.messages()).singleElement().asString().contains("5000 bytes to log in");
+  }
+
   /** It allocates nothing of what it announces. */
   @Test
   void framesAreSmallUntilSomebodyHasLoggedIn() throws Exception {

@@ -128,6 +128,7 @@ public final class HttpLogins {
       KafkaPrincipal certified = socket.principal();
       if (users == null
           || (login.isEmpty() && (!isRequired || !certified.equals(KafkaPrincipal.ANONYMOUS)))) {
+        socket.admitted();
         return CompletableFuture.completedFuture(certified);
       }
       if (login.isEmpty()) {
@@ -146,6 +147,7 @@ public final class HttpLogins {
               principal = verdict.principal();
               knownUntilNanos = clock.monotonicNanos() + goodForNanos(verdict);
               known = digest;
+              socket.admitted();
               return CompletableFuture.completedFuture(principal);
             });
       } catch (RejectedExecutionException full) {

@@ -54,7 +54,8 @@ final class Cors {
     if (!origin.isEmpty() && !isHarmless && !isOwn(origin, request) && !isNamed(origin, hasLogin)) {
       throw refused(origin);
     }
-    if (hasLogin) {
+    // Who follows a link to the port leaves the page that has it.
+    if (hasLogin && !(origin.isEmpty() && header(request, "Sec-Fetch-Dest").equals("document"))) {
       checkPage(request, true);
     }
   }
@@ -79,18 +80,16 @@ final class Cors {
 
   private void checkPage(HttpRequest request, boolean hasLogin) {
     String origin = originOf(request);
-    boolean isElsewhere = origin.isEmpty() ? isPartOfAnotherPage(request) : !isOwn(origin, request);
+    boolean isElsewhere = origin.isEmpty() ? isFromAnotherPage(request) : !isOwn(origin, request);
     String page = origin.isEmpty() ? referrer(request) : origin;
     if (isElsewhere && !isNamed(page, hasLogin)) {
       throw refused(page.isEmpty() ? "other origins" : page);
     }
   }
 
-  /** Who follows a link to the port leaves the page that has it. */
-  private static boolean isPartOfAnotherPage(HttpRequest request) {
+  private static boolean isFromAnotherPage(HttpRequest request) {
     String site = header(request, "Sec-Fetch-Site");
-    return (site.equals("cross-site") || site.equals("same-site"))
-        && !header(request, "Sec-Fetch-Dest").equals("document");
+    return site.equals("cross-site") || site.equals("same-site");
   }
 
   /** Origin of the page that a request says it comes from; empty where it does not. */

@@ -33,6 +33,9 @@ public final class HttpLoop {
   private static final long LOOK_INTERVAL_MS = 500;
   private static final Duration STOP_GRACE = Duration.ofMillis(500);
 
+  /** For so long any number of connections may be without a login: a burst of clients is served. */
+  private static final Duration STRANGERS_TIME = Duration.ofSeconds(5);
+
   /**
    * Enough to keep all processors busy. With 64, 5,000 new streams took half as much memory again.
    */
@@ -289,9 +292,14 @@ public final class HttpLoop {
   }
 
   private void look(long now) {
+    // Who only keeps connections open must leave room for users, and files for the Kafka listeners.
+    int strangersLeft = Math.min(limits.connectionsMax(), files.connectionsMax()) / 4;
     for (SelectionKey key : selector.keys()) {
       if (key.attachment() instanceof HttpSocket socket) {
-        String reason = socket.expired(now);
+        String reason =
+            socket.isStrangerSince(now - STRANGERS_TIME.toNanos()) && strangersLeft-- <= 0
+                ? "too many have not logged in"
+                : socket.expired(now);
         if (reason != null) {
           LOG.debug("HTTP connection from {} is closed: {}", socket.peer(), reason);
           socket.signal(HttpSocket.Signal.EXPIRED);

@@ -87,6 +87,10 @@ public final class HttpSocket {
 
   private final @Nullable TlsTransport tls;
   private KafkaPrincipal principal = KafkaPrincipal.ANONYMOUS;
+
+  /** When it was accepted, until it is {@link #admitted}. */
+  private volatile long strangerSince;
+
   private volatile boolean begun;
 
   private volatile @Nullable Consumer<Signal> listener;
@@ -117,6 +121,7 @@ public final class HttpSocket {
     this.traffic = traffic;
     this.peer = (InetSocketAddress) channel.getRemoteAddress();
     this.idleSince = clock.monotonicNanos();
+    this.strangerSince = idleSince;
     this.tls =
         encryption == null
             ? null
@@ -181,6 +186,16 @@ public final class HttpSocket {
   /** Whom the peer's certificate names; {@code User:ANONYMOUS} without one. */
   public KafkaPrincipal principal() {
     return principal;
+  }
+
+  /** Its peer has logged in, or asked for something where nobody has to. */
+  public void admitted() {
+    strangerSince = NEVER;
+  }
+
+  boolean isStrangerSince(long nanos) {
+    long since = strangerSince;
+    return since != NEVER && since - nanos <= 0;
   }
 
   /** Of the URLs by which it is reached. */

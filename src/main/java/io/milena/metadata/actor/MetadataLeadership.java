@@ -31,6 +31,12 @@ final class MetadataLeadership {
    */
   static final int BATCH_RECORDS_MAX = 1_000;
 
+  /**
+   * Within Akka's {@code maximum-large-frame-size}: a larger entry would reach no follower, nor any
+   * behind it.
+   */
+  static final int BATCH_BYTES_MAX = 4_000_000;
+
   private static final String LOST =
       "The metadata leader changed before the command was committed; whether it will be is unknown";
 

@@ -109,12 +109,16 @@ final class Proposals {
   }
 
   private void propose(MetadataLeadership.Batch batch) {
-    Effects effects =
-        raft.apply(
-            new Input.Propose(
-                nextId++,
-                MetadataRecordCodec.encode(
-                    batch.records(), ClusterFeatures.formats(batch.image()))));
+    byte[] entry =
+        MetadataRecordCodec.encode(batch.records(), ClusterFeatures.formats(batch.image()));
+    if (entry.length > MetadataLeadership.BATCH_BYTES_MAX) {
+      MetadataLeadership.refuse(
+          batch.answers(),
+          "A change of %d bytes is too large for the metadata group: ask for less at a time"
+              .formatted(entry.length));
+      return;
+    }
+    Effects effects = raft.apply(new Input.Propose(nextId++, entry));
     for (ProposalOutcome outcome : effects.proposals()) {
       switch (outcome) {
         case ProposalOutcome.Appended appended -> leadership.appended(batch, appended.position());

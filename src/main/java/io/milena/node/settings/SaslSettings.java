@@ -42,7 +42,8 @@ public final class SaslSettings {
     KafkaListener listener = config.listeners().ofClients();
     try {
       return hasAuthorizer || isLoginRequired(config)
-          ? SaslConfig.ofRequests(listener.name(), config.kafka(), credentials, Clock.system())
+          ? SaslConfig.ofRequests(
+              listener.name(), listener.isSasl(), config.kafka(), credentials, Clock.system())
           : null;
     } catch (ConfigException wrong) {
       throw refusal(listener, wrong);

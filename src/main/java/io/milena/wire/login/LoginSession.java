@@ -11,6 +11,7 @@ import org.apache.kafka.common.message.SaslHandshakeRequestData;
 import org.apache.kafka.common.message.SaslHandshakeResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
+import org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,6 +19,14 @@ import org.jspecify.annotations.Nullable;
  * on the threads of {@link Logins}: the next request waits until it is.
  */
 public final class LoginSession implements SaslLogin {
+
+  /**
+   * Of a message of PLAIN or SCRAM, whose server keeps what it is told while it waits for the next.
+   */
+  private static final int MESSAGE_BYTES_MAX = 4 * 1024;
+
+  /** Of one with an OAuth token, which may list many groups. */
+  private static final int OAUTH_BYTES_MAX = 64 * 1024;
 
   private final Logins logins;
   private final Login login;
@@ -87,6 +96,17 @@ public final class LoginSession implements SaslLogin {
               .setErrorMessage(
                   "SaslAuthenticate request received after successful authentication"));
     }
+    byte[] message = request.authBytes();
+    int bytesMax =
+        login.mechanism().equals(OAuthBearerLoginModule.OAUTHBEARER_MECHANISM)
+            ? OAUTH_BYTES_MAX
+            : MESSAGE_BYTES_MAX;
+    if (message.length > bytesMax) {
+      connection.closeConnection(
+          "it sent %d bytes to log in, where %s takes %d"
+              .formatted(message.length, login.mechanism(), bytesMax));
+      return CompletableFuture.completedFuture(new SaslAuthenticateResponseData());
+    }
     CompletableFuture<SaslAuthenticateResponseData> answered = new CompletableFuture<>();
     SaslExchange current = exchange != null ? exchange : logins.exchange(login.mechanism());
     exchange = current;
@@ -94,7 +114,7 @@ public final class LoginSession implements SaslLogin {
       logins
           .threads()
           .execute(() -> {
-            Outcome outcome = current.evaluate(request.authBytes());
+            Outcome outcome = current.evaluate(message);
             connection.execute(() -> {
               exchange = isOver(outcome) ? null : current;
               answer(

@@ -74,13 +74,24 @@ public final class SaslConfig {
    * How one logs in with an HTTP request: by the passwords of a listener, and by OAuth tokens if it
    * takes them.
    *
+   * @param isSasl whether the listener has logins itself; if not, nobody has chosen tokens without
+   *     a signature for it
    * @throws ConfigException as {@link #logins} does
    */
   public static RequestLogins ofRequests(
-      String listener, Map<String, String> settings, Credentials credentials, Clock clock) {
+      String listener,
+      boolean isSasl,
+      Map<String, String> settings,
+      Credentials credentials,
+      Clock clock) {
     SaslConfig config = new SaslConfig(new ListenerName(listener), settings, credentials);
     List<String> mechanisms = new ArrayList<>(config.mechanisms());
     mechanisms.retainAll(List.of(OAuthBearerLoginModule.OAUTHBEARER_MECHANISM));
+    mechanisms.removeIf(oauth ->
+        !isSasl
+            && withOwn(config.settings, ListenerName.saslMechanismPrefix(oauth))
+                .getOrDefault(SaslConfigs.SASL_OAUTHBEARER_JWKS_ENDPOINT_URL, "")
+                .isBlank());
     mechanisms.add(PlainSaslServer.PLAIN_MECHANISM);
     return new RequestLogins(logins(config, mechanisms, clock));
   }

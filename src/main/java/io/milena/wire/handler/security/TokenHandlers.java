@@ -4,6 +4,7 @@ import io.milena.common.Clock;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.security.DelegationToken;
+import io.milena.security.JoinToken;
 import io.milena.security.TokenSecret;
 import io.milena.wire.handler.ApiHandler;
 import io.milena.wire.handler.AuditLog;
@@ -137,6 +138,10 @@ public final class TokenHandlers {
         return error;
       }
     }
+    if (token.owner().equals(JoinToken.OWNER)
+        && !context.allowsOnCluster(AclOperation.CLUSTER_ACTION)) {
+      return Errors.DELEGATION_TOKEN_AUTHORIZATION_FAILED;
+    }
     if (!token.renewers().stream()
         .allMatch(it -> it.getPrincipalType().equals(KafkaPrincipal.USER_TYPE))) {
       return Errors.INVALID_PRINCIPAL_TYPE;
@@ -254,6 +259,10 @@ public final class TokenHandlers {
   }
 
   private static boolean mayDescribe(RequestContext context, DelegationToken token) {
+    if (token.owner().equals(JoinToken.OWNER)) {
+      // Who is shown it can become a node.
+      return context.allowsOnCluster(AclOperation.CLUSTER_ACTION);
+    }
     return isOfOwnerOrRenewer(token, context.principal())
         || context.allows(AclOperation.DESCRIBE, ResourceType.DELEGATION_TOKEN, token.id())
         || context.allows(
