@@ -71,8 +71,8 @@
     <!-- What every JVM that runs Milena's classes needs: Akka's LMDB-free off-heap code still uses sun.misc.Unsafe. -->
     <formatter.jvm.args>--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED --add-exports=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED --add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED --add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED --add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED --add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED --add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</formatter.jvm.args>
     <milena.jvm.args>--sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED</milena.jvm.args>
-    <!-- Most of what tests run, runs too seldom to pay for the optimising compiler. -->
-    <test.jvm.args>-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m</test.jvm.args>
+    <!-- Most of what integration tests run, runs too seldom to pay for the optimising compiler. -->
+    <integration.jvm.args>-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m</integration.jvm.args>
   </properties>
 
   <dependencyManagement>
@@ -501,7 +501,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <version>3.5.4</version>
         <configuration>
-          <argLine>${milena.jvm.args} ${formatter.jvm.args} -Xmx1500m ${test.jvm.args}</argLine>
+          <argLine>${milena.jvm.args} ${formatter.jvm.args} -Xmx1500m -XX:+UseSerialGC</argLine>
           <skipTests>${skipUnitTests}</skipTests>
           <trimStackTrace>false</trimStackTrace>
           <systemPropertyVariables>
@@ -518,7 +518,7 @@
         <artifactId>maven-failsafe-plugin</artifactId>
         <version>3.5.4</version>
         <configuration>
-          <argLine>${milena.jvm.args} -Xmx1g ${test.jvm.args}</argLine>
+          <argLine>${milena.jvm.args} -Xmx1g ${integration.jvm.args}</argLine>
           <properties>
             <!-- They time what real processes do: one at a time. -->
             <configurationParameters>junit.jupiter.execution.parallel.enabled = false</configurationParameters>
@@ -758,7 +758,7 @@
         <skipUnitTests>true</skipUnitTests>
         <excludedFaults/>
         <integrationTests>io/milena/faults/*IT.java,**/FewMapsIT.java</integrationTests>
-        <test.jvm.args>-XX:+UseSerialGC -Dmilena.nodes.compiler=4</test.jvm.args>
+        <integration.jvm.args>-XX:+UseSerialGC -Dmilena.nodes.compiler=4</integration.jvm.args>
         <integrationTestReruns>0</integrationTestReruns>
       </properties>
     </profile>

@@ -332,7 +332,7 @@ final class Connection {
         started(TokenRequest.start(this, login, frame, pool));
         return;
       }
-      if (isStranger && (login == null || login.isDone())) {
+      if (isStranger && login == null) {
         isStranger = false;
         loop.isKnown(this);
       }
@@ -599,6 +599,7 @@ final class Connection {
     if (loginTimeout != null) {
       loginTimeout.cancel();
       loginTimeout = null;
+      loop.isKnown(this);
       pool = loop.pool;
       frames.loggedIn(pool, loop.config.requestMaxBytes());
     }

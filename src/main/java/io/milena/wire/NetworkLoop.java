@@ -317,7 +317,7 @@ public final class NetworkLoop implements Executor {
     }
   }
 
-  /** A connection has had its first request served. */
+  /** A connection has logged in, or sent its first request where nobody has to. */
   void isKnown(Connection connection) {
     strangers.remove(connection);
   }

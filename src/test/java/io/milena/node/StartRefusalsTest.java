@@ -35,7 +35,7 @@ public class StartRefusalsTest {
 
   @Test
   void anUnknownSettingIsOneWarningThatNamesTheOneMeantAndTheNodeServes() {
-    Logger logger = (Logger) LoggerFactory.getLogger(NodeStarter.class);
+    Logger logger = (Logger) LoggerFactory.getLogger(SettingsCheck.class);
     ListAppender<ILoggingEvent> logged = new ListAppender<>();
     logged.start();
     logger.addAppender(logged);

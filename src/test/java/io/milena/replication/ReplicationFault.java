@@ -13,21 +13,21 @@ enum ReplicationFault {
   /** A follower whose log differs goes on from its end. */
   NEITHER_COMPARES_NOR_TRUNCATES,
   /** A leader takes positions of followers in any epoch. */
-  EPOCH_OF_POSITIONS_IGNORED(1455),
+  EPOCH_OF_POSITIONS_IGNORED(2480),
   /** A follower takes answers of leaders that it follows no more. */
   EPOCH_OF_ANSWERS_IGNORED,
   /** A leader takes what an earlier life of a node had for what this one has. */
-  LIFE_OF_FOLLOWERS_IGNORED(361),
+  LIFE_OF_FOLLOWERS_IGNORED(1312),
   /** Proposes a replica without having every partition wait for it. */
   EXPANDS_IN_ONE_STEP,
   /** Ends the waiting when a proposal was answered, though the image is not there yet. */
   ANSWER_ENDS_THE_WAITING,
   /** The metadata group accepts what was proposed for another version of the set. */
-  PARTITION_EPOCH_IGNORED(378),
+  PARTITION_EPOCH_IGNORED(472),
   /** A node is fenced unnoticed by proposals for sets of which it was not in sync. */
-  FENCING_RAISES_NOTHING(17_850),
+  FENCING_RAISES_NOTHING(18_207),
   /** Partitions come to a set unnoticed by proposals for it. */
-  ADDED_PARTITIONS_RAISE_NOTHING(269),
+  ADDED_PARTITIONS_RAISE_NOTHING(1426),
   /** Commits with fewer in sync than the minimum, on which the ELR relies. */
   MINIMUM_IGNORED,
   /** With {@code fsync}: acknowledges what is written but not flushed. */
