@@ -60,7 +60,7 @@ def main(pipelines, rows=100_000, *options):
     try:
         connect('apply', pipelines)
         insert(1, 0.2)
-        for _ in range(2):
+        for _ in range(3):
             before = machine.cpu_seconds(pid)
             rate = int(rows) / insert(int(rows), 0.2)
             print('%.0f rows/s; worker %.1f CPU s, %.0f MiB' % (rate, machine.cpu_seconds(pid) - before, machine.resident_mib(pid)[0]))

@@ -7,14 +7,24 @@ const RETRY_MS = [500, 1000, 2000, 5000];
 const POLL_MS = 2000;
 const SAMPLES_MAX = 900;
 
-function useVisibility() {
-  const [isVisible, setVisible] = useState(!document.hidden);
+/**
+ * An effect that lasts while the page can be seen. It ends within the event: a page that is left is frozen before it renders again,
+ * and would keep one of the six connections that a browser makes to a node.
+ */
+function useWhileVisible(begin, causes) {
   useEffect(() => {
-    const changed = () => setVisible(!document.hidden);
+    let end;
+    const changed = () => {
+      end?.();
+      end = document.hidden ? undefined : begin();
+    };
+    changed();
     document.addEventListener('visibilitychange', changed);
-    return () => document.removeEventListener('visibilitychange', changed);
-  }, []);
-  return isVisible;
+    return () => {
+      document.removeEventListener('visibilitychange', changed);
+      end?.();
+    };
+  }, causes);
 }
 
 /** By fetch, as EventSource can neither send a login nor tell why it was refused. */
@@ -35,10 +45,8 @@ async function readLines(path, signal, take) {
  */
 export function useLive(path, query) {
   const [state, setState] = useState({});
-  const isVisible = useVisibility();
   const address = path + search(query);
-  useEffect(() => {
-    if (!isVisible) return undefined;
+  useWhileVisible(() => {
     const leaving = new AbortController();
     let tries = 0;
     let timer;
@@ -56,16 +64,15 @@ export function useLive(path, query) {
       leaving.abort();
       clearTimeout(timer);
     };
-  }, [address, isVisible]);
+  }, [address]);
   return state;
 }
 
 /** As {@link useLive}, of what the node does not watch itself: it is asked again and again while the page can be seen. */
 export function usePolled(path, query) {
   const [state, setState] = useState({});
-  const isVisible = useVisibility();
-  useEffect(() => {
-    let isWanted = isVisible;
+  useWhileVisible(() => {
+    let isWanted = true;
     const poll = async () => {
       if (!isWanted) return;
       const next = await get(path, query).then(answer => ({ view: { ...answer, at_ms: Date.now(), complete: true } }), failure => ({ failure }));
@@ -74,7 +81,7 @@ export function usePolled(path, query) {
     };
     poll();
     return () => (isWanted = false);
-  }, [path + search(query), isVisible]);
+  }, [path + search(query)]);
   return state;
 }
 

@@ -2,7 +2,6 @@ package io.milena.http;
 
 import akka.http.javadsl.model.HttpHeader;
 import akka.http.javadsl.model.HttpRequest;
-import akka.http.javadsl.model.Query;
 import akka.stream.Materializer;
 import io.milena.http.transport.HttpSocket;
 import java.util.List;
@@ -22,7 +21,7 @@ public final class Exchange {
   private final Map<String, String> path;
   private final Materializer materializer;
   private final CompletableFuture<Void> answered = new CompletableFuture<>();
-  private @Nullable Query query;
+  private @Nullable Map<String, List<String>> query;
 
   /** For the router, once it knows who asks for what. */
   public Exchange(
@@ -105,19 +104,19 @@ public final class Exchange {
 
   /** All of the query's parameters of this name, in their order. */
   public List<String> queryAll(String name) {
-    return parsedQuery().toMultiMap().getOrDefault(name, List.of());
+    return parsedQuery().getOrDefault(name, List.of());
   }
 
   /** Names of all of the query's parameters. */
   public Set<String> queryNames() {
-    return parsedQuery().toMultiMap().keySet();
+    return parsedQuery().keySet();
   }
 
-  private Query parsedQuery() {
-    Query parsed = query;
+  private Map<String, List<String>> parsedQuery() {
+    Map<String, List<String>> parsed = query;
     if (parsed == null) {
       try {
-        parsed = request.getUri().query();
+        parsed = request.getUri().query().toMultiMap();
       } catch (RuntimeException wrong) {
         throw HttpFailure.badRequest("the query of the URL cannot be read: " + wrong.getMessage());
       }

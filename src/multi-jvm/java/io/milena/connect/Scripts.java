@@ -33,6 +33,8 @@ public record Scripts(Map<String, String> environment) {
                 "off",
                 "MILENA_AOT",
                 "off",
+                "SEARCH_OPTS",
+                "-XX:TieredStopAtLevel=1",
                 "MILENA_OPTS",
                 String.join(" ", NodeJvm.flags())));
     builder.environment().putAll(environment);

@@ -395,4 +395,13 @@ class ConsoleIT {
     visitor.open(
         "/topics/audit/records", "for lack of a leader: 1 partition (0)", "Nothing found so far");
   }
+
+  /** A browser makes six at most. */
+  @Test
+  void pagesThatWereLeftKeepNoConnection() throws Exception {
+    for (int i = 0; i < 8; i++) {
+      visitor.leave();
+      visitor.open("/topics", "Partitions");
+    }
+  }
 }

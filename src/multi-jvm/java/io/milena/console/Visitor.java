@@ -75,6 +75,11 @@ public final class Visitor implements AutoCloseable {
     sees(texts);
   }
 
+  /** Goes to another site. The browser keeps the page, frozen, for its button Back. */
+  public void leave() throws Exception {
+    browser.call("Page.navigate", Map.of("url", "about:blank"));
+  }
+
   /** Waits until the page has each of the texts; all white space in it is one blank. */
   public void sees(String... texts) throws Exception {
     until(() -> Stream.of(texts).allMatch(text()::contains), "it shows " + List.of(texts));
