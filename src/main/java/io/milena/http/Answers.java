@@ -71,7 +71,7 @@ public final class Answers {
   /** The same under a content type of its own. */
   public static HttpResponse error(HttpFailure failure, ContentType type) {
     HttpResponse response = json(failure.status(), type, object(failure));
-    return failure.status() == 503
+    return failure.status() == 503 || failure.status() == 429
         ? response.addHeader(RawHeader.create("Retry-After", "1"))
         : response;
   }

@@ -2,6 +2,7 @@ package io.milena.http;
 
 import io.milena.cluster.LoadInfo;
 import io.milena.common.Clock;
+import io.milena.http.transport.HttpQuotas;
 import io.milena.metadata.command.MetadataService;
 import io.milena.replication.ReplicaDirectory;
 import io.milena.security.Authorizer;
@@ -25,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  *     come by any
  * @param apis every Kafka API that the node serves
  * @param authorizer says what clients may do
+ * @param quotas says how much
  * @param logins who may log in; null where nobody is asked who they are
  * @param isLoginRequired whether one has to; otherwise who does not is ANONYMOUS
  * @param advertised HOST:PORT by which clients reach this very node; empty where it is not
@@ -44,6 +46,7 @@ public record HttpNode(
     ReplicaDirectory replicas,
     List<ApiHandler> apis,
     Authorizer authorizer,
+    HttpQuotas quotas,
     @Nullable RequestLogins logins,
     boolean isLoginRequired,
     Optional<String> advertised,

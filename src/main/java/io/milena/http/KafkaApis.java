@@ -1,6 +1,7 @@
 package io.milena.http;
 
 import akka.actor.typed.Scheduler;
+import io.milena.http.transport.HttpQuotas;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
@@ -42,8 +43,6 @@ import scala.concurrent.ExecutionContextExecutor;
  */
 public final class KafkaApis {
 
-  private static final String CLIENT_ID = "milena-http";
-
   private final Map<ApiKeys, ApiHandler> handlers;
   private final ExecutionContextExecutor executor;
   private final Scheduler timers;
@@ -51,6 +50,7 @@ public final class KafkaApis {
   private final int nodeId;
   private final MetadataService metadata;
   private final PeerCalls peers;
+  private final HttpQuotas quotas;
   private final Client client;
 
   /** For answers that are waited for: of a join, as long as a group may take to rebalance. */
@@ -75,6 +75,7 @@ public final class KafkaApis {
       int nodeId,
       MetadataService metadata,
       PeerCalls peers,
+      HttpQuotas quotas,
       Collection<ApiHandler> apis,
       ExecutionContextExecutor executor,
       Scheduler timers,
@@ -82,6 +83,7 @@ public final class KafkaApis {
     this.nodeId = nodeId;
     this.metadata = metadata;
     this.peers = peers;
+    this.quotas = quotas;
     this.handlers = new EnumMap<>(ApiKeys.class);
     apis.forEach(handler -> handlers.put(handler.api(), handler));
     this.client = Client.NODE;
@@ -94,6 +96,7 @@ public final class KafkaApis {
     this.nodeId = common.nodeId;
     this.metadata = common.metadata;
     this.peers = common.peers;
+    this.quotas = common.quotas;
     this.handlers = common.handlers;
     this.client = client;
     this.executor = common.executor;
@@ -126,11 +129,13 @@ public final class KafkaApis {
   public <T extends ApiMessage> CompletionStage<T> call(
       ApiKeys api, short version, ApiMessage request, Class<T> answer) {
     return new LocalCall(
-            new RequestHeader(api, version, CLIENT_ID, 0),
+            new RequestHeader(api, version, HttpQuotas.CLIENT_ID, 0),
             client,
             listenerName,
             executor,
-            this::schedule)
+            this::schedule,
+            partitions ->
+                client.isNode() || quotas.admitsMutations(client.principal().getName(), partitions))
         .ask(handler(api), request, answer);
   }
 
@@ -155,7 +160,7 @@ public final class KafkaApis {
                 node,
                 api,
                 version,
-                CLIENT_ID,
+                HttpQuotas.CLIENT_ID,
                 request,
                 answer,
                 PEER_TIMEOUT)

@@ -26,6 +26,7 @@ import io.milena.cluster.fencing.SelfWatch;
 import io.milena.common.Clock;
 import io.milena.group.actor.GroupCoordinator;
 import io.milena.http.HttpNode;
+import io.milena.http.transport.HttpQuotas;
 import io.milena.metadata.SignsOfLife;
 import io.milena.metadata.actor.MetadataGroupSettings;
 import io.milena.metadata.command.MetadataService;
@@ -457,6 +458,7 @@ final class NodeStarter {
         services.replicas(),
         apis,
         authorizer,
+        new HttpQuotas(access.guard().quotas(), clock, server::countThrottle),
         SaslSettings.ofHttp(config, !authorizer.equals(Authorizer.NONE), access.credentials()),
         SaslSettings.isLoginRequired(config),
         HttpPortSettings.advertised(config),

@@ -3,6 +3,7 @@ package io.milena.wire;
 import io.milena.common.Clock;
 import io.milena.files.FileBudget;
 import io.milena.quota.QuotaManager;
+import io.milena.quota.QuotaType;
 import io.milena.wire.handler.ApiHandler;
 import io.milena.wire.handler.PrivateApi;
 import io.milena.wire.transport.BufferPool;
@@ -166,6 +167,11 @@ public final class KafkaServer {
   public WireMetrics.Snapshot metrics() {
     long nowMs = TimeUnit.NANOSECONDS.toMillis(clock.monotonicNanos());
     return metrics.snapshot(pool.usedBytes(), quotas.mostUsed(nowMs));
+  }
+
+  /** Has {@link #metrics} tell of a client of another port that has to wait for its quota. */
+  public void countThrottle(QuotaType type, int waitMs) {
+    metrics.countThrottle(type, waitMs);
   }
 
   /**

@@ -74,7 +74,7 @@ class CrowdedConsoleIT {
       visitor.inspect("crowded");
       visitor.open("/why", "Why");
       visitor.inspect("crowded-why");
-      visitor.open("/cluster", "Nodes");
+      visitor.open("/cluster", "10,004 of 10,004");
       visitor.inspect("crowded-cluster");
       visitor.open("/topics/topic-7777/records", "one");
       visitor.open("/groups/group-7777", "topic-7777");

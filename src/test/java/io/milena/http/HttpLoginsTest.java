@@ -1,6 +1,7 @@
 package io.milena.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
@@ -10,6 +11,8 @@ import io.milena.node.TestNode;
 import io.milena.security.TokenProvider;
 import io.milena.wire.login.Credentials;
 import io.milena.wire.login.SaslConfig;
+import java.io.IOException;
+import java.io.InputStream;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
@@ -54,6 +57,8 @@ class HttpLoginsTest {
                 "milena",
                 "sasl.oauthbearer.expected.issuer",
                 TokenProvider.ISSUER,
+                "connections.max.reauth.ms",
+                "2000",
                 "milena.http-port.cors-origins",
                 NAMED + ",*",
                 "milena.http",
@@ -141,6 +146,15 @@ class HttpLoginsTest {
     } finally {
       logger.detachAppender(lines);
     }
+  }
+
+  @Test
+  void aStreamEndsWithItsSession() throws Exception {
+    HttpResponse<InputStream> stream =
+        http.open(HttpClients.as("ana", "sécret", http.request("/stream?topics=any*")));
+
+    assertThat(stream.statusCode()).isEqualTo(200);
+    assertThatThrownBy(stream.body()::readAllBytes).isInstanceOf(IOException.class);
   }
 
   @Test

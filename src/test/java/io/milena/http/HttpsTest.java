@@ -106,6 +106,21 @@ class HttpsTest {
   }
 
   @Test
+  void aRefusalReachesAClientThatIsStillSending() throws Exception {
+    URI port = URI.create(node.http());
+    try (Socket socket =
+        context(null).getSocketFactory().createSocket(port.getHost(), port.getPort())) {
+      HttpClients.write(
+          socket,
+          "POST /topics/t HTTP/1.1\r\nHost: localhost\r\nContent-Type: %s\r\nContent-Length: 99000000\r\n\r\n"
+                  .formatted(JSON)
+              + " ".repeat(500_000));
+
+      assertThat(HttpClients.readAll(socket)).startsWith("HTTP/1.1 4").contains("error_code");
+    }
+  }
+
+  @Test
   void linksLeadToHttps() throws Exception {
     assertThat(ana.get("/v3/clusters").body()).contains("\"self\":\"" + node.http() + "/v3/");
     HttpResponse<String> made =

@@ -5,10 +5,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** A clock that only a test moves. */
-final class ManualClock implements Clock {
+public final class ManualClock implements Clock {
   private final AtomicLong nanos = new AtomicLong();
 
-  void advanceMs(long ms) {
+  public void advanceMs(long ms) {
     nanos.addAndGet(TimeUnit.MILLISECONDS.toNanos(ms));
   }
 

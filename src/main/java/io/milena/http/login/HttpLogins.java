@@ -41,6 +41,9 @@ public final class HttpLogins {
   /** How long a connection need not have the same login checked again. */
   private static final Duration REMEMBERED = Duration.ofMinutes(1);
 
+  /** As good as for ever, and still a number of nanoseconds. */
+  private static final Duration LONGEST = Duration.ofDays(36_500);
+
   private static final String BASIC = "basic ";
   private static final String BEARER = "bearer ";
 
@@ -145,7 +148,12 @@ public final class HttpLogins {
                 return refused(users, verdict.refusal());
               }
               principal = verdict.principal();
-              knownUntilNanos = clock.monotonicNanos() + goodForNanos(verdict);
+              long goodForMs =
+                  Math.min(users.sessionMaxMs(), verdict.expiresMs() - clock.wallClockMs());
+              socket.loginLasts(Duration.ofMillis(Math.min(goodForMs, LONGEST.toMillis())));
+              knownUntilNanos =
+                  clock.monotonicNanos()
+                      + TimeUnit.MILLISECONDS.toNanos(Math.min(goodForMs, REMEMBERED.toMillis()));
               known = digest;
               socket.admitted();
               return CompletableFuture.completedFuture(principal);
@@ -201,12 +209,6 @@ public final class HttpLogins {
                 + " milena.http to https://HOST:PORT, or have a proxy speak TLS",
             peer.getHostString());
       }
-    }
-
-    private long goodForNanos(Verdict verdict) {
-      return Math.min(
-          REMEMBERED.toNanos(),
-          TimeUnit.MILLISECONDS.toNanos(verdict.expiresMs() - clock.wallClockMs()));
     }
   }
 

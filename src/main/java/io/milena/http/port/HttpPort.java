@@ -118,6 +118,7 @@ public final class HttpPort {
             node.identity().nodeId(),
             node.metadata(),
             peers,
+            node.quotas(),
             node.apis(),
             executor,
             system.scheduler(),
@@ -187,6 +188,7 @@ public final class HttpPort {
             settings.tls(),
             log,
             settings.limits(),
+            node.quotas(),
             node.clock(),
             executor,
             socket -> serve(socket, logins, router, layer, materializer));

@@ -51,7 +51,7 @@ public final class ProduceSocket {
 
   /** What it serves. */
   public List<Endpoint> endpoints() {
-    return List.of(new Endpoint("GET", "/produce", this::open));
+    return List.of(new Endpoint("GET", "/produce", this::open).producing());
   }
 
   private CompletionStage<HttpResponse> open(Exchange exchange) {

@@ -69,6 +69,14 @@ public final class Topics {
     if (present != null) {
       return CompletableFuture.completedFuture(present);
     }
+    // Metadata would create it all the same, and leave the waiting to a connection that is not
+    // there.
+    if (!node.quotas().admitsMutations(exchange.client().principal().getName(), 0)) {
+      throw HttpFailure.of(
+          Errors.THROTTLING_QUOTA_EXCEEDED,
+          "controller_mutation_rate does not allow to create %s now: try again later"
+              .formatted(name));
+    }
     MetadataRequestData question =
         new MetadataRequestData()
             .setAllowAutoTopicCreation(true)

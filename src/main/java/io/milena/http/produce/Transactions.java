@@ -78,7 +78,7 @@ public final class Transactions {
 
   /** What it serves. */
   public List<Endpoint> endpoints() {
-    return List.of(new Endpoint("POST", "/transactions", this::write));
+    return List.of(new Endpoint("POST", "/transactions", this::write).producing());
   }
 
   private CompletionStage<HttpResponse> write(Exchange exchange) {

@@ -64,9 +64,10 @@ public final class RecordEndpoints {
   /** What it serves. */
   public List<Endpoint> endpoints() {
     return List.of(
-        new Endpoint("GET", "/records", exchange -> page(exchange, ReadQuery.of(exchange))),
-        new Endpoint("POST", "/records:search", this::search),
-        new Endpoint("POST", "/records:resend", this::resend));
+        new Endpoint("GET", "/records", exchange -> page(exchange, ReadQuery.of(exchange)))
+            .consuming(),
+        new Endpoint("POST", "/records:search", this::search).consuming(),
+        new Endpoint("POST", "/records:resend", this::resend).producing());
   }
 
   /** For other endpoints that read records. */

@@ -105,8 +105,8 @@ public final class ConsumersV2 {
         new Endpoint("POST", INSTANCES + "/positions/end", exchange -> seekToEdge(exchange, false)),
         new Endpoint("POST", INSTANCES + "/offsets", this::commit),
         new Endpoint("GET", INSTANCES + "/offsets", this::committed),
-        new Endpoint("GET", INSTANCES + "/records", this::records),
-        new Endpoint("GET", INSTANCES + "/topics/{topic}", this::recordsOfTopic));
+        new Endpoint("GET", INSTANCES + "/records", this::records).consuming(),
+        new Endpoint("GET", INSTANCES + "/topics/{topic}", this::recordsOfTopic).consuming());
   }
 
   /** Instances that there are. */

@@ -79,8 +79,8 @@ public final class RecordsV3 {
   /** What it serves. */
   public List<Endpoint> endpoints() {
     return List.of(
-        new Endpoint("POST", RECORDS, this::produce),
-        new Endpoint("POST", RECORDS + ":batch", this::batch));
+        new Endpoint("POST", RECORDS, this::produce).producing(),
+        new Endpoint("POST", RECORDS + ":batch", this::batch).producing());
   }
 
   private CompletionStage<HttpResponse> produce(Exchange exchange) {

@@ -66,7 +66,8 @@ public final class TopicsV2 {
     return List.of(
         new Endpoint("GET", "/topics", exchange -> Answers.now(list(exchange))),
         new Endpoint("GET", "/topics/{topic}", exchange -> Answers.now(describe(exchange))),
-        new Endpoint("POST", "/topics/{topic}", exchange -> produce(exchange, OptionalInt.empty())),
+        new Endpoint("POST", "/topics/{topic}", exchange -> produce(exchange, OptionalInt.empty()))
+            .producing(),
         new Endpoint(
             "GET", "/topics/{topic}/partitions", exchange -> Answers.now(partitions(exchange))),
         new Endpoint(
@@ -74,9 +75,10 @@ public final class TopicsV2 {
             "/topics/{topic}/partitions/{partition}",
             exchange -> Answers.now(partition(exchange))),
         new Endpoint(
-            "POST",
-            "/topics/{topic}/partitions/{partition}",
-            exchange -> produce(exchange, OptionalInt.of(exchange.pathInt("partition")))),
+                "POST",
+                "/topics/{topic}/partitions/{partition}",
+                exchange -> produce(exchange, OptionalInt.of(exchange.pathInt("partition"))))
+            .producing(),
         new Endpoint("GET", "/topics/{topic}/partitions/{partition}/offsets", this::offsets),
         new Endpoint("GET", "/brokers", _ -> Answers.now(brokers())));
   }

@@ -44,8 +44,8 @@ public final class SegmentEndpoints {
   public List<Endpoint> endpoints() {
     return List.of(
         new Endpoint("GET", LOG + "/segments", served(SegmentEndpoints::list)),
-        new Endpoint("GET", LOG + "/segments/{file}", served(this::file)),
-        new Endpoint("GET", LOG + "/batches", served(SegmentEndpoints::batches)));
+        new Endpoint("GET", LOG + "/segments/{file}", served(this::file)).consuming(),
+        new Endpoint("GET", LOG + "/batches", served(SegmentEndpoints::batches)).consuming());
   }
 
   private interface Answering {

@@ -7,6 +7,7 @@ import io.milena.files.Shortage;
 import io.milena.wire.PeerLog;
 import io.milena.wire.transport.TlsContext;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.StandardSocketOptions;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
@@ -47,6 +48,7 @@ public final class HttpLoop {
   private final @Nullable TlsContext tls;
   private final PeerLog log;
   private final HttpLimits limits;
+  private final HttpQuotas quotas;
   private final Clock clock;
   private final Executor executor;
   private final Consumer<HttpSocket> begin;
@@ -76,6 +78,7 @@ public final class HttpLoop {
       @Nullable TlsContext tls,
       PeerLog log,
       HttpLimits limits,
+      HttpQuotas quotas,
       Clock clock,
       Executor executor,
       Consumer<HttpSocket> begin) {
@@ -85,6 +88,7 @@ public final class HttpLoop {
     this.tls = tls;
     this.log = log;
     this.limits = limits;
+    this.quotas = quotas;
     this.clock = clock;
     this.executor = executor;
     this.begin = begin;
@@ -104,6 +108,7 @@ public final class HttpLoop {
       @Nullable TlsContext tls,
       PeerLog log,
       HttpLimits limits,
+      HttpQuotas quotas,
       Clock clock,
       Executor executor,
       Consumer<HttpSocket> begin)
@@ -113,7 +118,7 @@ public final class HttpLoop {
     try {
 
       listener.register(selector, SelectionKey.OP_ACCEPT);
-      return new HttpLoop(selector, listener, tls, log, limits, clock, executor, begin);
+      return new HttpLoop(selector, listener, tls, log, limits, quotas, clock, executor, begin);
     } catch (IOException | RuntimeException failure) {
       listener.close();
       selector.close();
@@ -275,10 +280,18 @@ public final class HttpLoop {
         LOG.debug("{} HTTP connections are open: one more is refused", connections);
         return;
       }
+      InetAddress peer = channel.socket().getInetAddress();
+      if (!quotas.admitsConnection(peer)) {
+        log.warn(
+            peer.getHostAddress(),
+            "An HTTP client at %s is refused: its address opens more than connection_creation_rate allows: see 'bin/milena quotas list'"
+                .formatted(peer.getHostAddress()));
+        return;
+      }
       channel.configureBlocking(false);
       channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
       SelectionKey key = channel.register(selector, SelectionKey.OP_READ);
-      socket = new HttpSocket(channel, key, tls, limits, clock, traffic);
+      socket = new HttpSocket(channel, key, tls, limits, clock, traffic, quotas);
       key.attach(socket);
       count(selector.keys().size() - 1);
     } catch (IOException | RuntimeException failure) {
@@ -296,6 +309,7 @@ public final class HttpLoop {
     int strangersLeft = Math.min(limits.connectionsMax(), files.connectionsMax()) / 4;
     for (SelectionKey key : selector.keys()) {
       if (key.attachment() instanceof HttpSocket socket) {
+        socket.tryAgain(now);
         String reason =
             socket.isStrangerSince(now - STRANGERS_TIME.toNanos()) && strangersLeft-- <= 0
                 ? "too many have not logged in"

@@ -3,6 +3,7 @@ package io.milena.http.transport;
 import akka.util.ByteString;
 import io.milena.common.Clock;
 import io.milena.log.segment.FileRegion;
+import io.milena.quota.QuotaType;
 import io.milena.wire.PeerLog;
 import io.milena.wire.transport.BufferPool;
 import io.milena.wire.transport.NoTlsException;
@@ -21,6 +22,7 @@ import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
@@ -80,6 +82,7 @@ public final class HttpSocket {
   private final HttpLimits limits;
   private final Clock clock;
   private final HttpTraffic traffic;
+  private final HttpQuotas quotas;
   private final FileSends files = new FileSends();
 
   /** Its bytes; the same object as {@link #tls} where that is not null. */
@@ -105,6 +108,24 @@ public final class HttpSocket {
   private volatile @Nullable Runnable successor;
   private volatile @Nullable ByteString lastBytes;
   private volatile @Nullable ByteString closingFrame;
+  private volatile long loginEndsAt = NEVER;
+
+  /** Of who has last sent records; null before anybody has. */
+  private volatile @Nullable Pace incoming;
+
+  /**
+   * Of who has last asked for records. It stays: a request that is sent ahead must not lift it from
+   * the answer before.
+   */
+  private volatile @Nullable Pace outgoing;
+
+  /**
+   * Received and not counted against a quota: whose they are is known only once they are parsed.
+   */
+  private final AtomicLong uncountedBytes = new AtomicLong();
+
+  /** Whether the stage waits for a quota, and not for the peer. */
+  private volatile boolean isHeld;
 
   HttpSocket(
       SocketChannel channel,
@@ -112,13 +133,15 @@ public final class HttpSocket {
       @Nullable TlsContext encryption,
       HttpLimits limits,
       Clock clock,
-      HttpTraffic traffic)
+      HttpTraffic traffic,
+      HttpQuotas quotas)
       throws IOException {
     this.channel = channel;
     this.key = key;
     this.limits = limits;
     this.clock = clock;
     this.traffic = traffic;
+    this.quotas = quotas;
     this.peer = (InetSocketAddress) channel.getRemoteAddress();
     this.idleSince = clock.monotonicNanos();
     this.strangerSince = idleSince;
@@ -191,6 +214,62 @@ public final class HttpSocket {
   /** Its peer has logged in, or asked for something where nobody has to. */
   public void admitted() {
     strangerSince = NEVER;
+  }
+
+  /**
+   * The login of its last request is good for so long: a stream in either direction ends with it.
+   */
+  public void loginLasts(Duration time) {
+    loginEndsAt = clock.monotonicNanos() + time.toNanos();
+  }
+
+  /** What is sent from now on goes at the pace of this user's {@code consumer_byte_rate}. */
+  public void consumes(String user) {
+    outgoing = new Pace(quotas, QuotaType.CONSUMER_BYTE_RATE, user);
+  }
+
+  /**
+   * A request brings records, which count against this user's {@code producer_byte_rate}: those of
+   * an open body as they come, and at that pace, others by {@link #countReceived}.
+   *
+   * @return false where the user has to wait: then the request does not count
+   */
+  public boolean produces(String user) {
+    Pace pace = new Pace(quotas, QuotaType.PRODUCER_BYTE_RATE, user);
+
+    boolean isAdmitted = !pace.holds();
+    // No more of this request can have been read yet; the rest was of others.
+    uncountedBytes.updateAndGet(bytes -> isAdmitted ? Math.min(bytes, READ_BYTES) : 0);
+    incoming = pace;
+    return isAdmitted;
+  }
+
+  /** Counts what has come against the quota of who {@link #produces}. */
+  public void countReceived() {
+    Pace pace = incoming;
+    if (pace != null) {
+      pace.count(uncountedBytes.getAndSet(0));
+    }
+  }
+
+  /** Has a stage that waits for a quota try again. That is no idleness. */
+  void tryAgain(long now) {
+    if (isHeld) {
+      isHeld = false;
+      idleSince = now;
+      signal(Signal.READABLE);
+      signal(Signal.WRITABLE);
+    }
+  }
+
+  private boolean holdsReading() {
+    Pace pace = incoming;
+    return bodyOpen && pace != null && pace.holds();
+  }
+
+  private int sendableBytes() {
+    Pace pace = outgoing;
+    return pace == null ? Integer.MAX_VALUE : pace.bytesMax();
   }
 
   boolean isStrangerSince(long nanos) {
@@ -344,6 +423,10 @@ public final class HttpSocket {
 
   /** What there is now: no bytes when there is nothing, null at the end. */
   byte @Nullable [] read() throws IOException {
+    if (holdsReading()) {
+      isHeld = true;
+      return NOTHING;
+    }
     ByteBuffer buffer = READ_BUFFER.get().clear();
     int count = transport.read(buffer);
     if (count < 0) {
@@ -371,6 +454,10 @@ public final class HttpSocket {
   private void received(int count) {
     idleSince = clock.monotonicNanos();
     traffic.received(count);
+    uncountedBytes.addAndGet(count);
+    if (bodyOpen) {
+      countReceived();
+    }
   }
 
   void headBegins() {
@@ -380,11 +467,23 @@ public final class HttpSocket {
   }
 
   long write(ByteBuffer[] buffers, int from) throws IOException {
-    return sent(transport.write(buffers, from, buffers.length - from));
+    int most = sendableBytes();
+    if (most == Integer.MAX_VALUE) {
+      return sent(transport.write(buffers, from, buffers.length - from));
+    }
+    ByteBuffer first = buffers[from];
+    int limit = first.limit();
+    first.limit(first.position() + Math.min(most, first.remaining()));
+    try {
+      return most == 0 ? 0 : sent(transport.write(buffers, from, 1));
+    } finally {
+      first.limit(limit);
+    }
   }
 
   long transfer(FileRegion region, int offset, int length) throws IOException {
-    return sent(region.writeTo(transport, offset, length));
+    int most = Math.min(length, sendableBytes());
+    return most == 0 ? 0 : sent(region.writeTo(transport, offset, most));
   }
 
   /** Whether the socket has taken all that was written; if not, it says when it takes more. */
@@ -402,19 +501,31 @@ public final class HttpSocket {
       idleSince = clock.monotonicNanos();
       stalledSince = NEVER;
       traffic.sent(count);
+      Pace pace = outgoing;
+      if (pace != null) {
+        pace.count(count);
+      }
     }
     return count;
   }
 
   void awaitReadable() {
-    await(SelectionKey.OP_READ);
+    if (holdsReading()) {
+      isHeld = true;
+    } else {
+      await(SelectionKey.OP_READ);
+    }
   }
 
   void awaitWritable() {
     if (stalledSince == NEVER) {
       stalledSince = clock.monotonicNanos();
     }
-    await(SelectionKey.OP_WRITE);
+    if (sendableBytes() == 0) {
+      isHeld = true;
+    } else {
+      await(SelectionKey.OP_WRITE);
+    }
   }
 
   private void await(int operation) {
@@ -444,6 +555,9 @@ public final class HttpSocket {
   @Nullable String expired(long now) {
     if (closeAt != NEVER && now - closeAt >= 0) {
       return "its time is up";
+    }
+    if ((endless || bodyOpen) && loginEndsAt != NEVER && now - loginEndsAt >= 0) {
+      return "its login has ended";
     }
     if (headSince != NEVER && now - headSince > limits.headTimeout().toNanos()) {
       return "the headers of a request took longer than " + limits.headTimeout();

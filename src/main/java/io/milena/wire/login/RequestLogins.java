@@ -38,6 +38,16 @@ public final class RequestLogins {
     return logins.rules().mechanisms().contains(OAuthBearerLoginModule.OAUTHBEARER_MECHANISM);
   }
 
+  /**
+   * {@code connections.max.reauth.ms}, the least of all mechanisms; {@link Long#MAX_VALUE} for
+   * none.
+   */
+  public long sessionMaxMs() {
+    return logins.rules().sessionMaxMs().values().stream()
+        .filter(ms -> ms > 0)
+        .reduce(Long.MAX_VALUE, Math::min);
+  }
+
   /** How long who could not log in waits to hear of it. */
   public long failureDelayMs() {
     return logins.rules().failureDelayMs();

@@ -10,6 +10,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.IntPredicate;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.RequestHeader;
@@ -34,6 +35,7 @@ public final class LocalCall implements RequestContext {
   private final String listenerName;
   private final Executor executor;
   private final Timers timers;
+  private final IntPredicate admitsMutations;
   private final long id = NEXT_ID.incrementAndGet();
   private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
   private boolean running;
@@ -42,14 +44,22 @@ public final class LocalCall implements RequestContext {
    * @param client whose rights count
    * @param listenerName clients of which listener to answer as
    * @param executor runs the handler and what waits for it
+   * @param admitsMutations whether the client's quota has room to create or delete so many
+   *     partitions
    */
   public LocalCall(
-      RequestHeader header, Caller client, String listenerName, Executor executor, Timers timers) {
+      RequestHeader header,
+      Caller client,
+      String listenerName,
+      Executor executor,
+      Timers timers,
+      IntPredicate admitsMutations) {
     this.header = header;
     this.client = client;
     this.listenerName = listenerName;
     this.executor = executor;
     this.timers = timers;
+    this.admitsMutations = admitsMutations;
   }
 
   /** The answer, on one of the executor's threads; fails as the handler does. */
@@ -94,6 +104,11 @@ public final class LocalCall implements RequestContext {
   @Override
   public InetSocketAddress clientAddress() {
     return client.clientAddress();
+  }
+
+  @Override
+  public Errors countMutations(int partitions, int strictSince) {
+    return admitsMutations.test(partitions) ? Errors.NONE : Errors.THROTTLING_QUOTA_EXCEEDED;
   }
 
   @Override

@@ -102,7 +102,12 @@ final class Leaders implements AutoCloseable {
     short version = handler.maxVersion();
     return leader.get().id() == nodeId
         ? new LocalCall(
-                new RequestHeader(api, version, CLIENT_ID, 0), SELF, "", thread, this::after)
+                new RequestHeader(api, version, CLIENT_ID, 0),
+                SELF,
+                "",
+                thread,
+                this::after,
+                _ -> true)
             .ask(handler, request, answer)
         : peers
             .call(null, leader.get().id(), api, version, CLIENT_ID, request, answer, TIMEOUT)

@@ -3,6 +3,10 @@ package io.milena.http.transport;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.common.Clock;
+import io.milena.metadata.image.security.QuotaEntity;
+import io.milena.quota.QuotaManager;
+import io.milena.quota.QuotaWindow;
+import io.milena.wire.ManualClock;
 import io.milena.wire.PeerLog;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -11,13 +15,19 @@ import java.net.Socket;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.pcollections.HashTreePMap;
 
 /** Real sockets; what serves them runs when a test says so. */
+@Timeout(60)
 class HttpLoopTest {
 
   private static final Duration LONG = Duration.ofMinutes(1);
@@ -25,10 +35,11 @@ class HttpLoopTest {
   private final BlockingQueue<Runnable> tasks = new LinkedBlockingQueue<>();
   private final List<HttpSocket> begun = new ArrayList<>();
   private final List<Socket> clients = new ArrayList<>();
+  private final QuotaManager quotas = new QuotaManager(QuotaWindow.DEFAULT, QuotaWindow.DEFAULT);
   private HttpLoop loop;
   private int port;
 
-  private void start(Duration idleTimeout) throws IOException {
+  private void start(Duration idleTimeout, Clock clock) throws IOException {
     ListeningSocket socket =
         ListeningSocket.at(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
     port = socket.address().getPort();
@@ -38,7 +49,8 @@ class HttpLoopTest {
             null,
             new PeerLog(Clock.system(), _ -> {}),
             new HttpLimits(100, LONG, idleTimeout, LONG),
-            Clock.system(),
+            new HttpQuotas(quotas, clock, (_, _) -> {}),
+            clock,
             tasks::add,
             begun::add);
     loop.start();
@@ -67,7 +79,7 @@ class HttpLoopTest {
 
   @Test
   void connectionsThatComeTogetherBeginAFewAtATime() throws Exception {
-    start(LONG);
+    start(LONG, Clock.system());
     for (int i = 0; i < 20; i++) {
       connect().getOutputStream().write('G');
     }
@@ -79,8 +91,44 @@ class HttpLoopTest {
   }
 
   @Test
+  void aQuarterOfTheConnectionsMayStayWithoutALogin() throws Exception {
+    ManualClock clock = new ManualClock();
+    start(LONG, clock);
+    for (int i = 0; i < 60; i++) {
+      connect().getOutputStream().write('G');
+      serveNext();
+    }
+    begun.subList(0, 10).forEach(HttpSocket::admitted);
+
+    clock.advanceMs(6_000);
+
+    while (loop.connections() > 10 + 100 / 4) {
+      LockSupport.parkNanos(10_000_000);
+    }
+    assertThat(loop.connections()).isEqualTo(35);
+    for (HttpSocket admitted : begun.subList(0, 10)) {
+      assertThat(admitted.read()).containsExactly('G');
+    }
+  }
+
+  @Test
+  void anAddressOpensNoMoreConnectionsThanItsQuotaAllows() throws Exception {
+    quotas.limit(
+        HashTreePMap.singleton(
+            new QuotaEntity(Map.of("ip", Optional.empty())),
+            HashTreePMap.singleton("connection_creation_rate", 1.0)));
+    start(LONG, new ManualClock());
+    for (int i = 0; i < 10; i++) {
+      connect().getOutputStream().write('G');
+      serveNext();
+    }
+
+    assertThat(connect().getInputStream().read()).isEqualTo(-1);
+  }
+
+  @Test
   void connectionThatSaysNothingIsNotServedButClosedInTime() throws Exception {
-    start(Duration.ofMillis(1));
+    start(Duration.ofMillis(1), Clock.system());
     assertThat(connect().getInputStream().read()).isEqualTo(-1);
     assertThat(tasks).isEmpty();
   }

@@ -1,0 +1,148 @@
+package io.milena.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.milena.node.TestNode;
+import java.io.ByteArrayInputStream;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.common.quota.ClientQuotaAlteration;
+import org.apache.kafka.common.quota.ClientQuotaEntity;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Client quotas at the HTTP port. Their window is so long that what is used up stays so. */
+@Timeout(120)
+class HttpQuotasTest {
+
+  private static final String V2 = "application/vnd.kafka.json.v2+json";
+  private static final String LARGE = "x".repeat(500_000);
+
+  @TempDir static Path directory;
+  private static TestNode node;
+  private static HttpClients http;
+  private static Admin admin;
+  private static String topics;
+
+  @BeforeAll
+  static void start() throws Exception {
+    node =
+        TestNode.start(directory, Map.of("milena.http", "127.0.0.1:0", "quota.window.num", "300"));
+    http = new HttpClients(node.http());
+    admin = node.admin();
+    topics = "/v3/clusters/" + admin.describeCluster().clusterId().get() + "/topics";
+    assertThat(produce("large", LARGE).statusCode()).isEqualTo(200);
+  }
+
+  @AfterAll
+  static void stop() {
+    admin.close();
+    http.close();
+    node.close();
+  }
+
+  private static HttpResponse<String> produce(String topic, String value) throws Exception {
+    return http.send(
+        "POST", "/topics/" + topic, V2, "{\"records\":[{\"value\":\"" + value + "\"}]}");
+  }
+
+  private static void limit(String quota, @Nullable Double value) throws Exception {
+    admin
+        .alterClientQuotas(
+            List.of(
+                new ClientQuotaAlteration(
+                    new ClientQuotaEntity(Map.of("user", "ANONYMOUS")),
+                    List.of(new ClientQuotaAlteration.Op(quota, value)))))
+        .all()
+        .get();
+  }
+
+  private static String waits(String quota) throws Exception {
+    try (HttpClients other = new HttpClients(node.http())) {
+      return other
+          .get("/metrics")
+          .body()
+          .lines()
+          .filter(line -> line.startsWith("milena_throttled_total") && line.contains(quota))
+          .findFirst()
+          .orElseThrow();
+    }
+  }
+
+  /** The answer to a request that has had to wait, again and again, until its quota was lifted. */
+  private static String heldBy(String quota, HttpRequest request) throws Exception {
+    limit(quota, 1000.0);
+    String before = waits(quota);
+    CompletableFuture<HttpResponse<String>> answer =
+        http.client().sendAsync(request, HttpResponse.BodyHandlers.ofString());
+    HttpClients.until(() -> !waits(quota).equals(before), "it waits");
+    assertThatThrownBy(() -> answer.get(500, TimeUnit.MILLISECONDS))
+        .isInstanceOf(java.util.concurrent.TimeoutException.class);
+    limit(quota, null);
+    return answer.get().body();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {"/stream?topics=large&from=earliest&follow=false", "/log/large/0/batches"})
+  void recordsGoOutAtTheirPaceAndWhole(String path) throws Exception {
+    assertThat(heldBy("consumer_byte_rate", http.request(path).build()).contains(LARGE)).isTrue();
+  }
+
+  @Test
+  void aStreamOfRecordsIsReadAtItsPace() throws Exception {
+    byte[] records =
+        ("{\"value\":{\"type\":\"STRING\",\"data\":\"" + LARGE + "\"}}")
+            .repeat(3)
+            .getBytes(StandardCharsets.UTF_8);
+    HttpRequest request =
+        http.request(topics + "/streamed/records")
+            .header("Content-Type", "application/json")
+            .POST(HttpRequest.BodyPublishers.ofInputStream(() -> new ByteArrayInputStream(records)))
+            .build();
+
+    assertThat(heldBy("producer_byte_rate", request)).contains("\"offset\":2");
+  }
+
+  @Test
+  void whoHasSentTooMuchIsRefusedAndNothingIsWritten() throws Exception {
+    limit("producer_byte_rate", 1000.0);
+    assertThat(produce("sent", LARGE).statusCode()).isEqualTo(200);
+
+    HttpResponse<String> refused = produce("sent", "refused");
+
+    assertThat(refused.statusCode()).isEqualTo(429);
+    assertThat(refused.body()).contains("producer_byte_rate");
+    assertThat(refused.headers().firstValue("Retry-After")).isPresent();
+    limit("producer_byte_rate", null);
+    assertThat(produce("sent", "next").body()).contains("\"offset\":1");
+  }
+
+  @Test
+  void topicsAreNotCreatedBeyondTheQuota() throws Exception {
+    limit("controller_mutation_rate", 0.01);
+    String topic = "{\"topic_name\": \"%s\", \"partitions_count\": 3}";
+
+    assertThat(http.send("POST", topics, "application/json", topic.formatted("first")).statusCode())
+        .isEqualTo(201);
+    assertThat(
+            http.send("POST", topics, "application/json", topic.formatted("second")).statusCode())
+        .isEqualTo(429);
+    assertThat(produce("third", "x").statusCode()).isEqualTo(429);
+    limit("controller_mutation_rate", null);
+  }
+}
