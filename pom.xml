@@ -607,6 +607,16 @@
             </configuration>
           </execution>
           <execution>
+            <!-- Last on a worker's class path, for the helper classes that connectors use and Kafka 4.4 has moved. -->
+            <id>connect-former-clients</id>
+            <phase>package</phase>
+            <goals><goal>copy</goal></goals>
+            <configuration>
+              <artifact>org.apache.kafka:kafka-clients:4.3.1</artifact>
+              <outputDirectory>${project.build.directory}/connect/former</outputDirectory>
+            </configuration>
+          </execution>
+          <execution>
             <!-- For StreamsIT, which runs an application in a process of its own: this release needs its own kafka-clients. -->
             <id>kafka-streams</id>
             <phase>pre-integration-test</phase>

@@ -25,11 +25,18 @@ public final class ConnectorSettings {
   /** Where Debezium keeps what tables looked like. */
   public static final String HISTORY_TOPIC = "schema.history.internal.kafka.topic";
 
+  /** By which the tasks of an Iceberg sink agree on a commit. */
+  static final String ICEBERG_CONTROL_TOPIC = "iceberg.control.topic";
+
+  static final String ICEBERG_CONTROL_GROUPS = "iceberg.control.group-id-prefix";
+  static final String ICEBERG_TRANSACTIONAL_IDS = "iceberg.coordinator.transactional.prefix";
+
+  private static final String GROUP = "consumer.override.group.id";
   private static final String HISTORY = "schema.history.internal";
   private static final String CHECKSUM = "milena.checksum";
   private static final Pattern DEBEZIUM =
       Pattern.compile(
-          "(?:io\\.debezium\\..*\\.)?(MySql|MariaDb|Postgres|SqlServer|Oracle)(?:Connector)?");
+          "(?:io\\.debezium\\..*\\.)?(MySql|MariaDb|Postgres|SqlServer|Oracle|MongoDb)(?:Connector)?");
   private static final Set<String> WITH_BINLOG = Set.of("MySql", "MariaDb");
   private static final Set<String> WITH_HISTORY = Set.of("MySql", "MariaDb", "SqlServer", "Oracle");
 
@@ -45,7 +52,7 @@ public final class ConnectorSettings {
     Map<String, String> all = new TreeMap<>();
     String qualified = group.qualified(pipeline.name());
     if (pipeline.readsTopics() && !qualified.equals(pipeline.name())) {
-      all.put("consumer.override.group.id", "connect-" + qualified);
+      all.put(GROUP, "connect-" + qualified);
     }
     for (String converter : List.of("key.converter", "value.converter")) {
       // One that a file names has none of the worker's settings.
@@ -73,9 +80,32 @@ public final class ConnectorSettings {
     }
     all.putAll(own);
     all.put("name", pipeline.name());
+    if (KnownConnector.ofClass(own.getOrDefault(Pipeline.CONNECTOR, ""))
+        .equals(KnownConnector.named("iceberg"))) {
+      addForIceberg(all, qualified, login);
+    }
     all.put(DIRECTORY, pipeline.file().directory());
     all.put(CHECKSUM, checksum(all));
     return all;
+  }
+
+  /** The consumer group of a sink that has these settings. */
+  public static String consumerGroup(Map<String, String> settings) {
+    return settings.getOrDefault(GROUP, "connect-" + settings.get("name"));
+  }
+
+  /**
+   * It has clients of its own. Named after the pipeline, what they use can be granted to it alone.
+   */
+  private static void addForIceberg(Map<String, String> all, String name, Set<String> login) {
+    all.putIfAbsent("iceberg.connect.group-id", consumerGroup(all));
+    all.putIfAbsent(ICEBERG_CONTROL_TOPIC, name + "-control");
+    all.putIfAbsent(ICEBERG_CONTROL_GROUPS, "connect-" + name + "-control-");
+    all.putIfAbsent(ICEBERG_TRANSACTIONAL_IDS, "connect-" + name + "-control-");
+    if (all.putIfAbsent("iceberg.kafka.bootstrap.servers", "${worker:bootstrap.servers}") == null) {
+      login.forEach(
+          setting -> all.putIfAbsent("iceberg.kafka." + setting, "${worker:" + setting + "}"));
+    }
   }
 
   private static void addForDebezium(

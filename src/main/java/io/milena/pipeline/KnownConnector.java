@@ -8,12 +8,14 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * A connector that has a short name.
  *
  * @param coordinates GROUP:ARTIFACT:VERSION for Maven, then :TYPE:CLASSIFIER if it is an archive of
- *     jars; empty for what every worker has
+ *     jars; of several, with spaces between them; empty for what every worker has
  * @param classes the simple names of its connectors
  */
 public record KnownConnector(
@@ -27,21 +29,33 @@ public record KnownConnector(
           new KnownConnector(
               "debezium-mariadb",
               "changes from MariaDB",
-              debezium("mariadb"),
+              debezium("mariadb", "3.7.1"),
               APACHE + "; its driver LGPL-2.1",
               List.of("MariaDbConnector")),
           new KnownConnector(
               "debezium-mysql",
               "changes from MySQL",
-              debezium("mysql"),
+              debezium("mysql", "3.7.1"),
               APACHE + "; its driver GPL-2.0 with the FOSS exception",
               List.of("MySqlConnector")),
           new KnownConnector(
               "debezium-postgres",
               "changes from PostgreSQL",
-              debezium("postgres"),
+              debezium("postgres", "3.7.1"),
               APACHE + "; its driver BSD-2-Clause",
               List.of("PostgresConnector")),
+          new KnownConnector(
+              "debezium-sqlserver",
+              "changes from SQL Server",
+              debezium("sqlserver", "3.6.1"),
+              APACHE + "; its driver MIT",
+              List.of("SqlServerConnector")),
+          new KnownConnector(
+              "debezium-mongodb",
+              "changes from MongoDB",
+              debezium("mongodb", "3.6.1"),
+              APACHE,
+              List.of("MongoDbConnector")),
           new KnownConnector(
               "jdbc",
               "into tables of SQL databases",
@@ -57,7 +71,7 @@ public record KnownConnector(
           new KnownConnector(
               "iceberg",
               "into Apache Iceberg tables",
-              "org.apache.iceberg:iceberg-kafka-connect:1.12.0",
+              iceberg(),
               APACHE,
               List.of("IcebergSinkConnector")),
           new KnownConnector(
@@ -82,8 +96,23 @@ public record KnownConnector(
               APACHE,
               List.of("SearchSinkConnector")));
 
-  private static String debezium(String database) {
-    return "io.debezium:debezium-connector-" + database + ":3.7.1.Final";
+  private static String debezium(String database, String version) {
+    return "io.debezium:debezium-connector-" + database + ":" + version + ".Final";
+  }
+
+  /** The connector alone writes nothing: formats and storage are libraries of their own. */
+  private static String iceberg() {
+    return Stream.concat(
+            Stream.of(
+                    "kafka-connect",
+                    "kafka-connect-transforms",
+                    "parquet",
+                    "orc",
+                    "aws",
+                    "aws-bundle")
+                .map("org.apache.iceberg:iceberg-%s:1.12.0"::formatted),
+            Stream.of("api", "runtime").map("org.apache.hadoop:hadoop-client-%s:3.5.0"::formatted))
+        .collect(Collectors.joining(" "));
   }
 
   /** The one of this short name. */

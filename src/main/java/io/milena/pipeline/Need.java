@@ -71,13 +71,15 @@ public record Need(String setting, ResourcePattern resource, List<AclOperation> 
       needs.add(named(ConnectorSettings.DEAD_LETTERS, TOPIC, topic, CREATE, WRITE));
     }
     // A reset deletes the group.
-    needs.add(
-        named(
-            "",
-            GROUP,
-            settings.getOrDefault("consumer.override.group.id", "connect-" + settings.get("name")),
-            READ,
-            DELETE));
+    needs.add(named("", GROUP, ConnectorSettings.consumerGroup(settings), READ, DELETE));
+    for (String topic : Pipeline.items(settings, ConnectorSettings.ICEBERG_CONTROL_TOPIC)) {
+      needs.add(named(ConnectorSettings.ICEBERG_CONTROL_TOPIC, TOPIC, topic, CREATE, READ, WRITE));
+      needs.add(named("", GROUP, ConnectorSettings.consumerGroup(settings) + "-coord", READ));
+    }
+    Pipeline.items(settings, ConnectorSettings.ICEBERG_CONTROL_GROUPS)
+        .forEach(prefix -> needs.add(prefixed("", GROUP, prefix, READ)));
+    Pipeline.items(settings, ConnectorSettings.ICEBERG_TRANSACTIONAL_IDS)
+        .forEach(prefix -> needs.add(prefixed("", TRANSACTIONAL_ID, prefix, WRITE)));
     return needs;
   }
 

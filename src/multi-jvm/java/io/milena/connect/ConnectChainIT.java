@@ -124,6 +124,8 @@ class ConnectChainIT {
         primary.key.mode = record_key
         key.converter = JsonConverter
         key.converter.schemas.enable = false
+        value.converter = StringConverter
+        insert.mode = upsret
         """
             .formatted(chain.shopPort);
     assertThat(faults("copy", text))
@@ -131,7 +133,9 @@ class ConnectChainIT {
             "copy.properties:2: topic db.shop.prodcts does not exist: did you mean"
                 + " db.shop.products?",
             "copy.properties:6: record_key takes keys with schemas",
-            "copy.properties:7: warning: the keys are JSON with schemas")
+            "copy.properties:7: warning: the keys are JSON with schemas",
+            "copy.properties:9: the values are of type string, and a JDBC sink takes rows",
+            "copy.properties:10: insert.mode is 'upsret': choose one of insert, upsert, update")
         .containsPattern("copy.properties:5: .*Access denied");
   }
 

@@ -16,6 +16,7 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
@@ -136,6 +137,19 @@ class StandaloneWorkerIT {
             "no quotes",
             "write ${env:PASSWORD}",
             "url can be read");
+  }
+
+  /** They ask AppInfoParser for it, which is elsewhere since Kafka 4.4. */
+  @Test
+  void connectorsOfEarlierReleasesKnowAVersion() throws Exception {
+    try (InputStream plugins =
+        URI.create("http://127.0.0.1:" + worker.port + "/connector-plugins").toURL().openStream()) {
+      assertThat(plugins)
+          .asString(StandardCharsets.UTF_8)
+          .contains("FileStreamSink")
+          .doesNotContain("undefined")
+          .containsPattern("FileStreamSinkConnector[^}]*version\":\"\\d");
+    }
   }
 
   @Test

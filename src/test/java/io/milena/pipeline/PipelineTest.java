@@ -75,6 +75,32 @@ class PipelineTest {
   }
 
   @Test
+  void theOwnClientsOfAnIcebergSinkHaveTheWorkersLoginAndTheRightsThatTheyNeed() {
+    WorkerGroup group = new WorkerGroup("team");
+    String text = "connector.class=IcebergSink\ntopics=t\n";
+    Set<String> login = Set.of("sasl.jaas.config");
+    Map<String, String> settings = ConnectorSettings.of(of("a.properties", text), group, login);
+
+    assertThat(settings)
+        .containsEntry("iceberg.kafka.sasl.jaas.config", "${worker:sasl.jaas.config}")
+        .containsEntry("iceberg.connect.group-id", "connect-team.a");
+    assertThat(Need.of(group, settings, true))
+        .extracting(need -> need.resource().resourceType() + " " + need.resource().name())
+        .containsExactly(
+            "TOPIC t",
+            "GROUP connect-team.a",
+            "TOPIC team.a-control",
+            "GROUP connect-team.a-coord",
+            "GROUP connect-team.a-control-",
+            "TRANSACTIONAL_ID connect-team.a-control-");
+    assertThat(
+            ConnectorSettings.of(
+                of("a.properties", text + "iceberg.kafka.bootstrap.servers=other:1"), group, login))
+        .as("another cluster is not told the password")
+        .doesNotContainKey("iceberg.kafka.sasl.jaas.config");
+  }
+
+  @Test
   void noTwoPipelinesGetOneSlotOfPostgreSql() {
     String longName = "x".repeat(70);
     assertThat(

@@ -7,6 +7,7 @@ import io.milena.connect.search.SearchSinkConnector;
 import io.milena.pipeline.Causes;
 import io.milena.pipeline.Finding;
 import io.milena.pipeline.Pipeline;
+import java.net.URL;
 import java.sql.SQLException;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
@@ -27,7 +28,7 @@ final class LoginStep {
               + " validating connector config");
   private static final Pattern FOR_LOGIN =
       Pattern.compile(
-          "(database|connection)\\.(hostname|port|user|username|password|dbname|ur[il]|api\\.key)");
+          "(database|connection)\\.(hostname|port|user|username|password|dbname|ur[il]|api\\.key)|mongodb\\.(connection\\.string|user|password)");
 
   private final Trial trial;
 
@@ -59,6 +60,14 @@ final class LoginStep {
           secret,
           "%s: check the user and %s"
               .formatted(said, secret.equals(blamed) ? "the password" : secret));
+    } else if (complaint.contains("PKIX path building failed")) {
+      trial.fault(
+          LOGIN,
+          blamed,
+          "the worker does not trust the certificate of the other system: name its authority in "
+              + (trial.connector() instanceof SearchSinkConnector
+                  ? "connection.ca.file"
+                  : "the connector's trust store"));
     } else {
       trial.fault(
           LOGIN,

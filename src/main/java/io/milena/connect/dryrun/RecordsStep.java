@@ -167,6 +167,12 @@ final class RecordsStep {
           "value.converter",
           "the values have no schemas, which a JDBC sink makes its columns of: leave schemas.enable"
               + " on, in the source and here");
+    } else if (record.value() != null && record.valueSchema().type() != Schema.Type.STRUCT) {
+      trial.fault(
+          RECORDS,
+          "value.converter",
+          "the values are of type %s, and a JDBC sink takes rows: name the converter that they were written by, or make a column of them by the transform HoistField$Value"
+              .formatted(record.valueSchema().type().getName()));
     }
     if (trial.setting("primary.key.mode").equals("record_key") && record.keySchema() == null) {
       trial.fault(

@@ -6,6 +6,7 @@ import io.milena.pipeline.Causes;
 import io.milena.pipeline.Finding;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -26,6 +27,13 @@ final class ValuesStep {
   private static final Pattern PLUGIN_SETTING =
       Pattern.compile("(transforms|predicates|\\w+\\.converter)(\\..*)?");
 
+  /** Debezium's JDBC sink declares none, so its own validation lets a misspelt one pass. */
+  private static final Map<String, List<String>> JDBC_CHOICES =
+      Map.of(
+          "insert.mode", List.of("insert", "upsert", "update"),
+          "primary.key.mode",
+              List.of("none", "kafka", "record_key", "record_value", "record_header"));
+
   private final Trial trial;
 
   ValuesStep(Trial trial) {
@@ -33,6 +41,9 @@ final class ValuesStep {
   }
 
   void run() throws ExecutionException, InterruptedException {
+    if (trial.connector().getClass().getName().startsWith("io.debezium.connector.jdbc.")) {
+      JDBC_CHOICES.forEach(this::checkChoice);
+    }
     Map<String, String> settings = new HashMap<>(trial.settings);
     // A class that is not there would be all that Connect tells.
     if (trial.isFaulty(setting -> setting.matches("transforms|predicates|.*\\.(type|converter)"))) {
@@ -61,6 +72,16 @@ final class ValuesStep {
             LoginStep.refused(trial, setting, message);
           }
         });
+  }
+
+  private void checkChoice(String setting, List<String> choices) {
+    String value = trial.setting(setting);
+    if (!value.isEmpty() && choices.stream().noneMatch(value::equalsIgnoreCase)) {
+      trial.fault(
+          VALUES,
+          setting,
+          "%s is '%s': choose one of %s".formatted(setting, value, String.join(", ", choices)));
+    }
   }
 
   private boolean hasNoDefault(String setting) {

@@ -65,7 +65,10 @@ final class SearchEngine implements AutoCloseable {
   /** Finds out whether it is there and knows the user, who need not have the right to ask that. */
   void logIn() {
     HttpResponse<String> answer = send(request("/").timeout(CONNECT_TIMEOUT));
-    if (answer.statusCode() != 403 && !read(answer).path("version").has("number")) {
+    // Elasticsearch names itself so to who has logged in, also where it serves nothing at its root.
+    boolean isKnown =
+        answer.statusCode() != 401 && answer.headers().firstValue("X-Elastic-Product").isPresent();
+    if (!isKnown && answer.statusCode() != 403 && !read(answer).path("version").has("number")) {
       throw stranger();
     }
   }

@@ -25,7 +25,10 @@ public final class PluginManifests {
 
   private PluginManifests() {}
 
-  /** Takes the plugin's directory, and prints the names of its connectors. */
+  /**
+   * Takes the plugin's directory, and prints a line for each of its classes: the type, such as
+   * sink, and the name.
+   */
   public static void main(String[] arguments) throws IOException {
     Path directory = Path.of(arguments[0]).toRealPath();
     List<Object> jars = new ArrayList<>(PluginUtils.pluginUrls(directory));
@@ -50,9 +53,7 @@ public final class PluginManifests {
                 .getNames();
         manifests.putNextEntry(new JarEntry("META-INF/services/" + base.getName()));
         manifests.write(String.join("\n", classes).getBytes(UTF_8));
-        if (type == PluginType.SOURCE || type == PluginType.SINK) {
-          classes.forEach(System.out::println);
-        }
+        classes.forEach(each -> System.out.println(type + " " + each));
       }
     }
   }

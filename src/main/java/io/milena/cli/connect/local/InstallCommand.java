@@ -88,13 +88,21 @@ public final class InstallCommand implements Callable<Integer> {
 
   private void install(KnownConnector plugin, List<String> coordinates)
       throws IOException, InterruptedException {
-    output.remark("fetching " + String.join(" ", coordinates) + " ...");
+    output.remark("fetching " + coordinates.getFirst() + " and what it needs ...");
     // Elsewhere first: a worker would take whatever an install that was cut short leaves.
     Path work = Files.createTempDirectory("milena-install-");
     try {
       Path fetched = work.resolve("jars");
       Maven.fetch(coordinates, fetched);
-      List<String> connectors = writeManifests(fetched);
+      List<String> found = writeManifests(fetched);
+      if (found.isEmpty()) {
+        throw new CliException(
+            ExitCode.FAILURE,
+            "%1$s has no connector, transform or converter: a library goes with its plugin, by 'connect install NAME --with %1$s'"
+                .formatted(coordinates.getFirst()));
+      }
+      List<String> connectors =
+          found.stream().filter(each -> each.matches("(source|sink) .*")).toList();
       Path target = plugins.path().resolve(plugin.name());
       Utils.delete(target.toFile());
       Files.createDirectories(target);
@@ -108,8 +116,7 @@ public final class InstallCommand implements Callable<Integer> {
           target.resolve(PluginDirectory.COORDINATES), String.join(" ", coordinates) + "\n");
       output.remark("  %d MB in %s".formatted(Math.ceilDiv(bytes, 1_000_000), target));
       output.remark("  licences: " + plugin.licences());
-      output.remark(
-          "  connectors: " + (connectors.isEmpty() ? "none" : String.join(", ", connectors)));
+      (connectors.isEmpty() ? found : connectors).forEach(each -> output.remark("  " + each));
     } finally {
       Utils.delete(work.toFile());
     }
@@ -121,11 +128,11 @@ public final class InstallCommand implements Callable<Integer> {
                 WorkerJava.command(List.of("-XX:TieredStopAtLevel=1"), "PluginManifests", jars))
             .redirectError(ProcessBuilder.Redirect.INHERIT)
             .start();
-    List<String> connectors = scan.inputReader().readAllLines();
+    List<String> found = scan.inputReader().readAllLines();
     if (scan.waitFor() != 0) {
       throw new CliException(
           ExitCode.FAILURE, "the jars cannot be searched for connectors: the reason is above");
     }
-    return connectors;
+    return found;
   }
 }

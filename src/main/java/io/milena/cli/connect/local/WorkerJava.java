@@ -50,17 +50,18 @@ final class WorkerJava {
     Path connect = home().resolve("target/connect");
     if (!Files.isDirectory(connect)) {
       throw new CliException(
-          ExitCode.FAILURE,
-          connect + " is not there: 'mvn dependency:copy-dependencies@connect-libraries' makes it");
+          ExitCode.FAILURE, connect + " is not there: 'mvn package -DskipTests' makes it");
     }
     try (Stream<Path> libraries = Files.list(home().resolve("target/lib"))) {
-      return Stream.concat(
-              Stream.of(own(), connect.resolve("*")),
-              libraries
-                  .filter(jar -> SHARED.matcher(jar.getFileName().toString()).matches())
-                  .sorted())
-          .map(Path::toString)
-          .collect(Collectors.joining(File.pathSeparator));
+      List<Path> all = new ArrayList<>(List.of(own(), connect.resolve("*")));
+      libraries
+          .filter(jar -> SHARED.matcher(jar.getFileName().toString()).matches())
+          .sorted()
+          .forEach(all::add);
+      // Kafka 4.4 has moved classes that many connectors use, such as AppInfoParser and Sanitizer.
+      // Of the release before, being last, only those are found.
+      all.add(connect.resolve("former/*"));
+      return all.stream().map(Path::toString).collect(Collectors.joining(File.pathSeparator));
     }
   }
 }
