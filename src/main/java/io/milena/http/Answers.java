@@ -4,6 +4,7 @@ import akka.http.javadsl.model.ContentType;
 import akka.http.javadsl.model.ContentTypes;
 import akka.http.javadsl.model.HttpEntities;
 import akka.http.javadsl.model.HttpResponse;
+import akka.http.javadsl.model.headers.Connection;
 import akka.http.javadsl.model.headers.RawHeader;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.json.JsonWriteFeature;
@@ -74,6 +75,15 @@ public final class Answers {
     return failure.status() == 503 || failure.status() == 429
         ? response.addHeader(RawHeader.create("Retry-After", "1"))
         : response;
+  }
+
+  /** The same answer, after which its connection is closed; as it is where that is so anyway. */
+  public static HttpResponse last(HttpResponse response) {
+    return response.status().intValue() == 101
+            || EndlessAnswer.of(response).isPresent()
+            || response.getHeader("Connection").isPresent()
+        ? response
+        : response.addHeader(Connection.create("close"));
   }
 
   public static CompletionStage<HttpResponse> now(HttpResponse response) {

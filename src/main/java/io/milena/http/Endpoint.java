@@ -1,6 +1,7 @@
 package io.milena.http;
 
 import akka.http.javadsl.model.HttpResponse;
+import io.milena.quota.QuotaType;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 
@@ -20,36 +21,53 @@ public record Endpoint(String method, String pattern, Handler handler) {
   }
 
   /**
-   * The same for one that gives records out: at the pace of the user's {@code consumer_byte_rate}.
+   * The same for one that sends records as they are read: at the pace of the user's {@code
+   * consumer_byte_rate}.
+   */
+  public Endpoint streaming() {
+    return new Endpoint(
+        method,
+        pattern,
+        exchange ->
+            exchange.socket().streamsTo(exchange.client().principal().getName())
+                ? handler.handle(exchange).thenApply(Answers::last)
+                : handler.handle(exchange));
+  }
+
+  /**
+   * The same for one that answers with some records at once, or with 429 beyond {@code
+   * consumer_byte_rate}. A slow answer would have clients give up, and miss records.
    */
   public Endpoint consuming() {
     return new Endpoint(
         method,
         pattern,
         exchange -> {
-          exchange.socket().consumes(exchange.client().principal().getName());
-          return handler.handle(exchange);
+          exchange.apis().requireRoom(QuotaType.CONSUMER_BYTE_RATE);
+          return handler
+              .handle(exchange)
+              .thenApply(answer -> {
+                exchange
+                    .apis()
+                    .count(
+                        QuotaType.CONSUMER_BYTE_RATE,
+                        answer.entity().getContentLengthOption().orElse(0));
+                return answer;
+              });
         });
   }
 
   /**
-   * The same for one that takes records in: who is beyond their {@code producer_byte_rate} is
-   * refused with 429. A late answer would have clients give up, and send again what was written.
+   * The same for one that takes records, or answers 429 beyond {@code producer_byte_rate}. A late
+   * answer would have clients give up, and send again what was written.
    */
   public Endpoint producing() {
     return new Endpoint(
         method,
         pattern,
         exchange -> {
-          String user = exchange.client().principal().getName();
-          if (!exchange.socket().produces(user)) {
-            throw new HttpFailure(
-                429,
-                429,
-                "%s has sent more than producer_byte_rate allows, and nothing of this is written: send it again later"
-                    .formatted(user));
-          }
-          var _ = exchange.answered().thenRun(exchange.socket()::countReceived);
+          exchange.apis().requireRoom(QuotaType.PRODUCER_BYTE_RATE);
+          exchange.socket().streamsFrom(exchange.client().principal().getName());
           return handler.handle(exchange);
         });
   }

@@ -7,6 +7,7 @@ import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
+import io.milena.quota.QuotaType;
 import io.milena.wire.handler.ApiHandler;
 import io.milena.wire.handler.ConnectionContext;
 import io.milena.wire.peer.LocalCall;
@@ -114,6 +115,24 @@ public final class KafkaApis {
     return client;
   }
 
+  /** Counts bytes of records against a quota of the client's. */
+  public void count(QuotaType type, long bytes) {
+    if (!client.isNode()) {
+      quotas.count(client.principal().getName(), type, bytes);
+    }
+  }
+
+  /** Fails with 429 while the client has to wait for what was counted. */
+  void requireRoom(QuotaType type) {
+    long waitMs = quotas.debtMs(client.principal().getName(), type);
+    if (waitMs > 0) {
+      throw HttpFailure.of(
+          Errors.THROTTLING_QUOTA_EXCEEDED,
+          "%s is beyond its %s, and nothing of this request is done: send it again in %d s"
+              .formatted(client.principal(), type.key(), Math.ceilDiv(waitMs, 1000)));
+    }
+  }
+
   /** Asks in the newest version that is served. */
   public <T extends ApiMessage> CompletionStage<T> call(
       ApiKeys api, ApiMessage request, Class<T> answer) {
@@ -134,8 +153,9 @@ public final class KafkaApis {
             listenerName,
             executor,
             this::schedule,
-            partitions ->
-                client.isNode() || quotas.admitsMutations(client.principal().getName(), partitions))
+            (partitions, isStrict) ->
+                client.isNode()
+                    || quotas.admitsMutations(client.principal().getName(), partitions, isStrict))
         .ask(handler(api), request, answer);
   }
 

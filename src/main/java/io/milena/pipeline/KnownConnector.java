@@ -134,6 +134,22 @@ public record KnownConnector(
     return className.substring(className.lastIndexOf('.') + 1);
   }
 
+  /**
+   * Its coordinates with another release of the connector, whose version its maker's libraries
+   * take.
+   */
+  public String coordinatesWith(String release) {
+    List<String> parts = List.of(release.split(":"));
+    Stream<String> libraries =
+        Stream.of(coordinates.split(" "))
+            .skip(1)
+            .map(each ->
+                each.startsWith(parts.getFirst() + ":")
+                    ? each.replaceFirst("[^:]+$", parts.get(2))
+                    : each);
+    return Stream.concat(Stream.of(release), libraries).collect(Collectors.joining(" "));
+  }
+
   /** A pipeline to begin with, as a properties file. */
   public String example() {
     try (InputStream text = KnownConnector.class.getResourceAsStream(name + ".properties")) {

@@ -42,6 +42,21 @@ public final class ClientUsage {
   }
 
   /**
+   * As {@link #record}, for a client without a connection that could be held: {@link #debtMs} tells
+   * what is left of its wait.
+   */
+  public int borrow(QuotaType type, long amount, long nowMs) {
+    Usage usage = usages.get(type);
+    return usage == null ? 0 : usage.borrow((double) amount, nowMs);
+  }
+
+  /** For how many milliseconds more it has to wait; 0 once the limit is another. */
+  public long debtMs(QuotaType type, long nowMs) {
+    Usage usage = usages.get(type);
+    return usage == null ? 0 : usage.debtMs(nowMs);
+  }
+
+  /**
    * Counts partitions that are to be created or deleted, as KIP-599 has it.
    *
    * @param isStrict whether they are refused, and not counted, where the client has to wait

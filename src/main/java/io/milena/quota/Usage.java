@@ -18,6 +18,9 @@ final class Usage {
   private final MeasurableStat stat;
   private MetricConfig config;
 
+  /** Outlasts the samples, which forget a large amount before it is paid for. */
+  private long inDebtUntilMs = Long.MIN_VALUE;
+
   Usage(QuotaType type, QuotaWindow window, double limit, long nowMs) {
     this.type = type;
     this.window = window;
@@ -34,6 +37,7 @@ final class Usage {
   synchronized void limit(double limit) {
     if (limit != config.quota().bound()) {
       config = window.with(limit);
+      inDebtUntilMs = Long.MIN_VALUE;
     }
   }
 
@@ -60,6 +64,20 @@ final class Usage {
     return (int) Math.clamp(Math.round(excessMs), 0, most);
   }
 
+  /**
+   * Records, and keeps in mind for how many milliseconds its user has to wait, which it returns.
+   */
+  synchronized int borrow(double amount, long nowMs) {
+    record(amount, nowMs);
+    int waitMs = throttleMs(nowMs);
+    inDebtUntilMs = Math.max(inDebtUntilMs, nowMs + waitMs);
+    return waitMs;
+  }
+
+  synchronized long debtMs(long nowMs) {
+    return nowMs < inDebtUntilMs ? inDebtUntilMs - nowMs : 0;
+  }
+
   /** How much of what is allowed has been used: 1 at the limit. */
   synchronized double ratio(long nowMs) {
     double limit = config.quota().bound();
@@ -76,6 +94,6 @@ final class Usage {
 
   /** Whether it is as if it had never been used. */
   synchronized boolean isIdle(long nowMs) {
-    return ratio(nowMs) <= 0;
+    return ratio(nowMs) <= 0 && debtMs(nowMs) == 0;
   }
 }

@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.milena.node.TestNode;
 import java.io.ByteArrayInputStream;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.net.URI;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
@@ -21,6 +24,8 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -41,7 +46,15 @@ class HttpQuotasTest {
   @BeforeAll
   static void start() throws Exception {
     node =
-        TestNode.start(directory, Map.of("milena.http", "127.0.0.1:0", "quota.window.num", "300"));
+        TestNode.start(
+            directory,
+            Map.of(
+                "milena.http",
+                "127.0.0.1:0",
+                "quota.window.num",
+                "100",
+                "group.initial.rebalance.delay.ms",
+                "0"));
     http = new HttpClients(node.http());
     admin = node.admin();
     topics = "/v3/clusters/" + admin.describeCluster().clusterId().get() + "/topics";
@@ -61,11 +74,13 @@ class HttpQuotasTest {
   }
 
   private static void limit(String quota, @Nullable Double value) throws Exception {
+    Map<String, String> whose =
+        quota.startsWith("connection") ? Map.of("ip", "127.0.0.2") : Map.of("user", "ANONYMOUS");
     admin
         .alterClientQuotas(
             List.of(
                 new ClientQuotaAlteration(
-                    new ClientQuotaEntity(Map.of("user", "ANONYMOUS")),
+                    new ClientQuotaEntity(whose),
                     List.of(new ClientQuotaAlteration.Op(quota, value)))))
         .all()
         .get();
@@ -107,7 +122,7 @@ class HttpQuotasTest {
   void aStreamOfRecordsIsReadAtItsPace() throws Exception {
     byte[] records =
         ("{\"value\":{\"type\":\"STRING\",\"data\":\"" + LARGE + "\"}}")
-            .repeat(3)
+            .repeat(30)
             .getBytes(StandardCharsets.UTF_8);
     HttpRequest request =
         http.request(topics + "/streamed/records")
@@ -115,7 +130,7 @@ class HttpQuotasTest {
             .POST(HttpRequest.BodyPublishers.ofInputStream(() -> new ByteArrayInputStream(records)))
             .build();
 
-    assertThat(heldBy("producer_byte_rate", request)).contains("\"offset\":2");
+    assertThat(heldBy("producer_byte_rate", request)).contains("\"offset\":29");
   }
 
   @Test
@@ -130,6 +145,75 @@ class HttpQuotasTest {
     assertThat(refused.headers().firstValue("Retry-After")).isPresent();
     limit("producer_byte_rate", null);
     assertThat(produce("sent", "next").body()).contains("\"offset\":1");
+  }
+
+  @Test
+  void aPageComesAtOnceAndTheNextIsRefused() throws Exception {
+    limit("consumer_byte_rate", 1000.0);
+
+    assertThat(http.get("/records?topic=large").statusCode()).isEqualTo(200);
+    assertThat(http.get("/records?topic=large").statusCode()).isEqualTo(429);
+    assertThat(http.get("/topics").statusCode()).isEqualTo(200);
+    limit("consumer_byte_rate", null);
+  }
+
+  @Test
+  void aGroupGetsAgainWhatWasHeldWhenItsReaderWent() throws Exception {
+    String path = "/stream?topics=large&from=earliest&group=held&follow=false";
+    limit("consumer_byte_rate", 1000.0);
+    String before = waits("consumer_byte_rate");
+    try (Socket reader = http.raw()) {
+      HttpClients.write(reader, "GET " + path + " HTTP/1.1\r\nHost: localhost\r\n\r\n");
+      HttpClients.until(() -> !waits("consumer_byte_rate").equals(before), "it waits");
+    }
+    HttpClients.until(
+        () ->
+            admin
+                .describeConsumerGroups(List.of("held"))
+                .all()
+                .get()
+                .get("held")
+                .members()
+                .isEmpty(),
+        "it has left");
+    limit("consumer_byte_rate", null);
+
+    assertThat(http.get(path).body().contains(LARGE)).isTrue();
+  }
+
+  @Test
+  @EnabledOnOs(OS.LINUX)
+  void anAddressThatConnectsTooOftenIsStillToldOfTheNodesHealth() throws Exception {
+    limit("connection_creation_rate", 1.0);
+    HttpClients.until(
+        () -> askAnew("/topics").contains("connection_creation_rate"), "it is refused");
+
+    assertThat(askAnew("/health")).startsWith("HTTP/1.1 200");
+    limit("connection_creation_rate", null);
+  }
+
+  private static String askAnew(String path) throws Exception {
+    try (Socket socket =
+        new Socket(
+            "127.0.0.1",
+            URI.create(node.http()).getPort(),
+            InetAddress.ofLiteral("127.0.0.2"),
+            0)) {
+      HttpClients.write(
+          socket, "GET " + path + " HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n");
+      return HttpClients.readAll(socket);
+    }
+  }
+
+  @Test
+  void theRecordsOfATransactionCount() throws Exception {
+    limit("producer_byte_rate", 1000.0);
+    String body = "{\"records\": [{\"topic\": \"atomic\", \"value\": \"" + LARGE + "\"}]}";
+
+    assertThat(http.send("POST", "/transactions", "application/json", body).statusCode())
+        .isEqualTo(200);
+    assertThat(produce("atomic", "x").statusCode()).isEqualTo(429);
+    limit("producer_byte_rate", null);
   }
 
   @Test

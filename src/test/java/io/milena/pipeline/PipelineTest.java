@@ -101,6 +101,16 @@ class PipelineTest {
   }
 
   @Test
+  void anotherReleaseKeepsItsLibraries() {
+    assertThat(
+            KnownConnector.named("iceberg")
+                .orElseThrow()
+                .coordinatesWith("org.apache.iceberg:iceberg-kafka-connect:1.11.0"))
+        .contains("iceberg-parquet:1.11.0", "hadoop-client-api:3.")
+        .doesNotContain("1.12");
+  }
+
+  @Test
   void noTwoPipelinesGetOneSlotOfPostgreSql() {
     String longName = "x".repeat(70);
     assertThat(

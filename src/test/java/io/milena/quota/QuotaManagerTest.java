@@ -64,6 +64,19 @@ class QuotaManagerTest {
   }
 
   @Test
+  void aDebtOutlastsTheSamples() {
+    quotas.limit(
+        HashTreePMap.singleton(
+            new QuotaEntity(Map.of("user", Optional.empty())),
+            HashTreePMap.singleton("producer_byte_rate", 1000.0)));
+
+    assertThat(quotas.usage(null, "ana", "", 0).borrow(QuotaType.PRODUCER_BYTE_RATE, 100_000, 0))
+        .isEqualTo(90_000);
+    assertThat(quotas.usage(null, "ana", "", 60_000).debtMs(QuotaType.PRODUCER_BYTE_RATE, 60_000))
+        .isEqualTo(30_000);
+  }
+
+  @Test
   void theWaitIsKafkas() {
     limit(Map.of("user", DEFAULT), PRODUCER_BYTE_RATE, 100);
     ClientUsage ana = client("ana", "app");

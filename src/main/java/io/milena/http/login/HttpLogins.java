@@ -41,9 +41,7 @@ public final class HttpLogins {
   /** How long a connection need not have the same login checked again. */
   private static final Duration REMEMBERED = Duration.ofMinutes(1);
 
-  /** As good as for ever, and still a number of nanoseconds. */
-  private static final Duration LONGEST = Duration.ofDays(36_500);
-
+  private static final byte[] NO_LOGIN = {};
   private static final String BASIC = "basic ";
   private static final String BEARER = "bearer ";
 
@@ -110,7 +108,7 @@ public final class HttpLogins {
     private final InetSocketAddress peer;
 
     /** Digest of the last login that was right, and whose it was. */
-    private byte[] known = {};
+    private byte[] known = NO_LOGIN;
 
     private KafkaPrincipal principal = KafkaPrincipal.ANONYMOUS;
     private long knownUntilNanos;
@@ -131,6 +129,8 @@ public final class HttpLogins {
       KafkaPrincipal certified = socket.principal();
       if (users == null
           || (login.isEmpty() && (!isRequired || !certified.equals(KafkaPrincipal.ANONYMOUS)))) {
+        known = NO_LOGIN;
+        socket.loginLasts(Long.MAX_VALUE);
         socket.admitted();
         return CompletableFuture.completedFuture(certified);
       }
@@ -150,7 +150,7 @@ public final class HttpLogins {
               principal = verdict.principal();
               long goodForMs =
                   Math.min(users.sessionMaxMs(), verdict.expiresMs() - clock.wallClockMs());
-              socket.loginLasts(Duration.ofMillis(Math.min(goodForMs, LONGEST.toMillis())));
+              socket.loginLasts(goodForMs);
               knownUntilNanos =
                   clock.monotonicNanos()
                       + TimeUnit.MILLISECONDS.toNanos(Math.min(goodForMs, REMEMBERED.toMillis()));

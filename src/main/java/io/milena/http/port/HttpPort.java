@@ -237,7 +237,8 @@ public final class HttpPort {
     HttpLogins.OfConnection login = logins.begin(socket);
     Flow.fromGraph(
             new RequestStage(
-                request -> Router.isOpen(request) ? NOBODY : login.of(request),
+                request ->
+                    Router.isOpen(request) || socket.isBeyondQuota() ? NOBODY : login.of(request),
                 (request, principal, connection) ->
                     router.handle(request, socket, principal, connection),
                 (endless, response) ->

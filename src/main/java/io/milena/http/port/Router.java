@@ -5,7 +5,6 @@ import akka.http.javadsl.model.ContentTypes;
 import akka.http.javadsl.model.HttpHeader;
 import akka.http.javadsl.model.HttpRequest;
 import akka.http.javadsl.model.HttpResponse;
-import akka.http.javadsl.model.headers.Connection;
 import akka.http.javadsl.model.headers.RawHeader;
 import akka.stream.Materializer;
 import io.milena.http.Answers;
@@ -143,6 +142,7 @@ final class Router {
     @Nullable Exchange exchange = null;
     CompletionStage<HttpResponse> answer;
     try {
+      checkConnection(request, socket);
       hosts.check(request);
       cors.check(request, hasLogin);
       checkEncoding(request);
@@ -161,6 +161,7 @@ final class Router {
     String pattern = found == null ? UNMATCHED : found.endpoint().pattern();
     return answer
         .exceptionally(failure -> failed(request, principal, failure))
+        .thenApply(response -> socket.isBeyondQuota() ? Answers.last(response) : response)
         .thenApply(response -> {
           if (found != null) {
             found.answered().complete(null);
@@ -180,6 +181,18 @@ final class Router {
       case "GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS" -> method;
       default -> "other";
     };
+  }
+
+  /**
+   * A client that connects in a loop must not have the node look dead to a probe from its address.
+   */
+  private static void checkConnection(HttpRequest request, HttpSocket socket) {
+    if (socket.isBeyondQuota() && !isOpen(request)) {
+      throw HttpFailure.of(
+          Errors.THROTTLING_QUOTA_EXCEEDED,
+          "this address opens more connections than connection_creation_rate allows: keep one open,"
+              + " or wait");
+    }
   }
 
   private static void checkEncoding(HttpRequest request) {
@@ -299,7 +312,7 @@ final class Router {
     if (!request.entity().isStrict()) {
       // What it still sends of its body is of no use: the connection ends with the answer.
       request.entity().getDataBytes().runWith(akka.stream.javadsl.Sink.cancelled(), materializer);
-      response = response.addHeader(Connection.create("close"));
+      response = Answers.last(response);
     }
     return response;
   }

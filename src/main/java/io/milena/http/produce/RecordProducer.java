@@ -7,6 +7,7 @@ import io.milena.http.KafkaApis;
 import io.milena.log.batch.BatchLayout;
 import io.milena.metadata.image.TopicImage;
 import io.milena.notation.NewRecord;
+import io.milena.quota.QuotaType;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -108,6 +109,7 @@ public final class RecordProducer {
     int partitions = topic.partitions().size();
     int any = Math.floorMod(nextPartition.getAndIncrement(), partitions);
     Map<Integer, Lot> lots = new TreeMap<>();
+    long allBytes = 0;
     for (int i = 0; i < records.size(); i++) {
       NewRecord record = records.get(i);
       int partition = partition(record, partitions, any);
@@ -118,9 +120,12 @@ public final class RecordProducer {
                 Errors.UNKNOWN_TOPIC_OR_PARTITION,
                 "Partition not found: there are partitions 0 to " + (partitions - 1));
       } else {
-        lots.computeIfAbsent(partition, _ -> new Lot()).add(i, record.sizeBytes());
+        int sizeBytes = record.sizeBytes();
+        lots.computeIfAbsent(partition, _ -> new Lot()).add(i, sizeBytes);
+        allBytes += sizeBytes;
       }
     }
+    apis.count(QuotaType.PRODUCER_BYTE_RATE, allBytes);
     return sendFrom(0, topic, records, lots, outcomes).thenApply(_ -> Arrays.asList(outcomes));
   }
 

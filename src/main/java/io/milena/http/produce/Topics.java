@@ -71,7 +71,7 @@ public final class Topics {
     }
     // Metadata would create it all the same, and leave the waiting to a connection that is not
     // there.
-    if (!node.quotas().admitsMutations(exchange.client().principal().getName(), 0)) {
+    if (!node.quotas().admitsMutations(exchange.client().principal().getName(), 0, true)) {
       throw HttpFailure.of(
           Errors.THROTTLING_QUOTA_EXCEEDED,
           "controller_mutation_rate does not allow to create %s now: try again later"

@@ -19,6 +19,7 @@ import io.milena.http.stream.Positions;
 import io.milena.metadata.image.TopicImage;
 import io.milena.notation.JsonRecord;
 import io.milena.notation.NewRecord;
+import io.milena.quota.QuotaType;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -118,6 +119,12 @@ public final class Transactions {
       byName.computeIfAbsent(each.topic(), _ -> new ArrayList<>()).add(each.record());
     }
     byName.keySet().forEach(name -> topics.checkWritable(exchange, name, TOPIC_NOT_FOUND));
+    // The node writes them, and has no quota.
+    exchange
+        .apis()
+        .count(
+            QuotaType.PRODUCER_BYTE_RATE,
+            all.stream().mapToLong(each -> each.record().sizeBytes()).sum());
     CompletionStage<Map<TopicImage, List<NewRecord>>> there =
         CompletableFuture.completedFuture(new LinkedHashMap<>());
     for (Map.Entry<String, List<NewRecord>> each : byName.entrySet()) {

@@ -44,8 +44,8 @@ public final class SegmentEndpoints {
   public List<Endpoint> endpoints() {
     return List.of(
         new Endpoint("GET", LOG + "/segments", served(SegmentEndpoints::list)),
-        new Endpoint("GET", LOG + "/segments/{file}", served(this::file)).consuming(),
-        new Endpoint("GET", LOG + "/batches", served(SegmentEndpoints::batches)).consuming());
+        new Endpoint("GET", LOG + "/segments/{file}", served(this::file)).streaming(),
+        new Endpoint("GET", LOG + "/batches", served(SegmentEndpoints::batches)).streaming());
   }
 
   private interface Answering {

@@ -413,7 +413,8 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
         }
         push(out, encoder.take());
       }
-      if (left == 0 || (!plan.follow() && isAtEnd())) {
+      // A group commits all at the end: not before the last chunk is taken, which a quota may hold.
+      if ((left == 0 || (!plan.follow() && isAtEnd())) && (shared == null || isAvailable(out))) {
         if (shared != null) {
           shared.sending(positions());
         }

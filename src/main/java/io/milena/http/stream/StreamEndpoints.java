@@ -60,7 +60,7 @@ public final class StreamEndpoints {
 
   /** What it serves. */
   public List<Endpoint> endpoints() {
-    return List.of(new Endpoint("GET", "/stream", this::stream).consuming());
+    return List.of(new Endpoint("GET", "/stream", this::stream).streaming());
   }
 
   /** Streams that are open now. */

@@ -7,7 +7,6 @@ import io.milena.files.Shortage;
 import io.milena.wire.PeerLog;
 import io.milena.wire.transport.TlsContext;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.net.StandardSocketOptions;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
@@ -278,14 +277,6 @@ public final class HttpLoop {
     try {
       if (selector.keys().size() > limits.connectionsMax() || !files.hasRoomForConnection()) {
         LOG.debug("{} HTTP connections are open: one more is refused", connections);
-        return;
-      }
-      InetAddress peer = channel.socket().getInetAddress();
-      if (!quotas.admitsConnection(peer)) {
-        log.warn(
-            peer.getHostAddress(),
-            "An HTTP client at %s is refused: its address opens more than connection_creation_rate allows: see 'bin/milena quotas list'"
-                .formatted(peer.getHostAddress()));
         return;
       }
       channel.configureBlocking(false);

@@ -20,28 +20,34 @@ public record HttpQuotas(QuotaManager manager, Clock clock, ObjIntConsumer<Quota
   /** The client id of everybody who comes by HTTP. */
   public static final String CLIENT_ID = "milena-http";
 
+  /** Counts bytes of records that a user has sent or got. */
+  public void count(String user, QuotaType type, long bytes) {
+    if (manager.isLimited()) {
+      var _ = told(type, usage(null, user).borrow(type, bytes, nowMs()));
+    }
+  }
+
+  /** For how many milliseconds more a user has to wait for what was counted. */
+  public long debtMs(String user, QuotaType type) {
+    return manager.isLimited() ? usage(null, user).debtMs(type, nowMs()) : 0;
+  }
+
   /**
    * Counts partitions that a user is about to create or delete (KIP-599).
    *
-   * @return false, and they are not counted, where the user has to wait
+   * @param isStrict whether they are refused, and not counted, where the user has to wait
+   * @return false if they are refused
    */
-  public boolean admitsMutations(String user, int partitions) {
-    return !manager.isLimited()
-        || told(
-                QuotaType.CONTROLLER_MUTATION_RATE,
-                usage(null, user).recordMutations(partitions, true, nowMs()))
-            == 0;
+  public boolean admitsMutations(String user, int partitions, boolean isStrict) {
+    int waitMs =
+        manager.isLimited() ? usage(null, user).recordMutations(partitions, isStrict, nowMs()) : 0;
+    return !isStrict || told(QuotaType.CONTROLLER_MUTATION_RATE, waitMs) == 0;
   }
 
   /** Counts a new connection (KIP-612); false where its address has opened too many. */
   boolean admitsConnection(InetAddress address) {
     return !manager.isLimited()
         || told(QuotaType.CONNECTION_CREATION_RATE, manager.connected(address, 0, nowMs())) == 0;
-  }
-
-  /** Counts bytes, and says for how many milliseconds their user has to wait. */
-  int count(ClientUsage usage, QuotaType type, long bytes) {
-    return told(type, usage.record(type, (double) bytes, nowMs()));
   }
 
   ClientUsage usage(@Nullable ClientUsage known, String user) {
@@ -52,7 +58,8 @@ public record HttpQuotas(QuotaManager manager, Clock clock, ObjIntConsumer<Quota
     return TimeUnit.NANOSECONDS.toMillis(clock.monotonicNanos());
   }
 
-  private int told(QuotaType type, int waitMs) {
+  /** Has a wait show in the metrics, and returns it. */
+  int told(QuotaType type, int waitMs) {
     if (waitMs > 0) {
       waits.accept(type, waitMs);
     }

@@ -22,7 +22,7 @@ import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
@@ -47,6 +47,7 @@ public final class HttpSocket {
   }
 
   private static final long NEVER = Long.MAX_VALUE;
+  private static final Duration FOR_EVER = Duration.ofDays(36_500);
   private static final int READ_BYTES = 128 * 1024;
   private static final byte[] NOTHING = {};
 
@@ -83,6 +84,7 @@ public final class HttpSocket {
   private final Clock clock;
   private final HttpTraffic traffic;
   private final HttpQuotas quotas;
+  private final boolean isBeyondQuota;
   private final FileSends files = new FileSends();
 
   /** Its bytes; the same object as {@link #tls} where that is not null. */
@@ -110,19 +112,17 @@ public final class HttpSocket {
   private volatile @Nullable ByteString closingFrame;
   private volatile long loginEndsAt = NEVER;
 
-  /** Of who has last sent records; null before anybody has. */
+  private volatile long streamEndsAt = NEVER;
+
+  /** Of the records that the current request brings, and of those that it is given; else null. */
   private volatile @Nullable Pace incoming;
 
-  /**
-   * Of who has last asked for records. It stays: a request that is sent ahead must not lift it from
-   * the answer before.
-   */
   private volatile @Nullable Pace outgoing;
 
   /**
-   * Received and not counted against a quota: whose they are is known only once they are parsed.
+   * Whether the current answer is the last: a request that is sent ahead lifts none of its limits.
    */
-  private final AtomicLong uncountedBytes = new AtomicLong();
+  private volatile boolean isLastAnswer;
 
   /** Whether the stage waits for a quota, and not for the peer. */
   private volatile boolean isHeld;
@@ -143,6 +143,7 @@ public final class HttpSocket {
     this.traffic = traffic;
     this.quotas = quotas;
     this.peer = (InetSocketAddress) channel.getRemoteAddress();
+    this.isBeyondQuota = !quotas.admitsConnection(peer.getAddress());
     this.idleSince = clock.monotonicNanos();
     this.strangerSince = idleSince;
     this.tls =
@@ -219,36 +220,46 @@ public final class HttpSocket {
   /**
    * The login of its last request is good for so long: a stream in either direction ends with it.
    */
-  public void loginLasts(Duration time) {
-    loginEndsAt = clock.monotonicNanos() + time.toNanos();
-  }
-
-  /** What is sent from now on goes at the pace of this user's {@code consumer_byte_rate}. */
-  public void consumes(String user) {
-    outgoing = new Pace(quotas, QuotaType.CONSUMER_BYTE_RATE, user);
+  public void loginLasts(long timeMs) {
+    loginEndsAt =
+        timeMs > FOR_EVER.toMillis()
+            ? NEVER
+            : clock.monotonicNanos() + TimeUnit.MILLISECONDS.toNanos(timeMs);
   }
 
   /**
-   * A request brings records, which count against this user's {@code producer_byte_rate}: those of
-   * an open body as they come, and at that pace, others by {@link #countReceived}.
-   *
-   * @return false where the user has to wait: then the request does not count
+   * Whether its address has opened more connections than {@code connection_creation_rate} allows.
    */
-  public boolean produces(String user) {
-    Pace pace = new Pace(quotas, QuotaType.PRODUCER_BYTE_RATE, user);
-
-    boolean isAdmitted = !pace.holds();
-    // No more of this request can have been read yet; the rest was of others.
-    uncountedBytes.updateAndGet(bytes -> isAdmitted ? Math.min(bytes, READ_BYTES) : 0);
-    incoming = pace;
-    return isAdmitted;
+  public boolean isBeyondQuota() {
+    return isBeyondQuota;
   }
 
-  /** Counts what has come against the quota of who {@link #produces}. */
-  public void countReceived() {
-    Pace pace = incoming;
-    if (pace != null) {
-      pace.count(uncountedBytes.getAndSet(0));
+  /**
+   * The answer is a stream of records: it goes at the pace of this user's {@code
+   * consumer_byte_rate}, and ends with the login.
+   *
+   * @return whether there is such a limit: then the answer has to close the connection
+   */
+  public boolean streamsTo(String user) {
+    if (!isLastAnswer) {
+      outgoing = new Pace(quotas, QuotaType.CONSUMER_BYTE_RATE, user);
+      endWithLogin();
+      isLastAnswer = streamEndsAt != NEVER || sendableBytes() != Integer.MAX_VALUE;
+    }
+    return isLastAnswer;
+  }
+
+  /**
+   * While the request's body is open, it is read at the pace of this user's {@code
+   * producer_byte_rate}.
+   */
+  public void streamsFrom(String user) {
+    incoming = new Pace(quotas, QuotaType.PRODUCER_BYTE_RATE, user);
+  }
+
+  private void endWithLogin() {
+    if (!isLastAnswer) {
+      streamEndsAt = loginEndsAt;
     }
   }
 
@@ -295,6 +306,12 @@ public final class HttpSocket {
   /** The headers of a request are complete: what follows is not a slow head. */
   public void headComplete() {
     headSince = NEVER;
+    // A proxy sends the requests of many users on one connection.
+    incoming = null;
+    if (!isLastAnswer) {
+      outgoing = null;
+      streamEndsAt = NEVER;
+    }
   }
 
   /**
@@ -303,16 +320,20 @@ public final class HttpSocket {
    */
   public void bodyOpen(boolean open) {
     bodyOpen = open;
+    if (open) {
+      endWithLogin();
+    }
   }
 
   /** It speaks another protocol from now on: what arrives is no head of a request any more. */
   public void upgraded() {
-    bodyOpen = true;
+    bodyOpen(true);
   }
 
   /** The answer has no end: a peer that closes its half is gone, and does not wait for the rest. */
   public void endless() {
     endless = true;
+    endWithLogin();
   }
 
   boolean isEndless() {
@@ -454,9 +475,9 @@ public final class HttpSocket {
   private void received(int count) {
     idleSince = clock.monotonicNanos();
     traffic.received(count);
-    uncountedBytes.addAndGet(count);
-    if (bodyOpen) {
-      countReceived();
+    Pace pace = incoming;
+    if (bodyOpen && pace != null) {
+      pace.moved(0); // Records are counted where they are written.
     }
   }
 
@@ -503,7 +524,7 @@ public final class HttpSocket {
       traffic.sent(count);
       Pace pace = outgoing;
       if (pace != null) {
-        pace.count(count);
+        pace.moved(count);
       }
     }
     return count;
@@ -556,7 +577,7 @@ public final class HttpSocket {
     if (closeAt != NEVER && now - closeAt >= 0) {
       return "its time is up";
     }
-    if ((endless || bodyOpen) && loginEndsAt != NEVER && now - loginEndsAt >= 0) {
+    if (streamEndsAt != NEVER && now - streamEndsAt >= 0) {
       return "its login has ended";
     }
     if (headSince != NEVER && now - headSince > limits.headTimeout().toNanos()) {

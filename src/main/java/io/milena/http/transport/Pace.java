@@ -19,20 +19,24 @@ final class Pace {
     this.quotas = quotas;
     this.type = type;
     this.user = user;
-    count(0); // Other connections may have used it up.
+    moved(0); // Other connections may have used it up.
   }
 
-  /** Counts bytes that came or went. */
-  void count(long bytes) {
+  /** The connection has had its turn, with bytes that nobody else counts. */
+  void moved(long bytes) {
     if (quotas.manager().isLimited()) {
-      waitsUntilMs = quotas.nowMs() + quotas.count(usage(), type, bytes);
+      long nowMs = quotas.nowMs();
+      if (bytes > 0) {
+        var _ = quotas.told(type, usage().borrow(type, bytes, nowMs));
+      }
+      waitsUntilMs = nowMs + usage().debtMs(type, nowMs);
     }
   }
 
   /** Whether the next bytes have to wait, with the quota as it is now. */
   boolean holds() {
     long nowMs = quotas.nowMs();
-    return nowMs < waitsUntilMs && usage().record(type, 0, nowMs) > 0;
+    return nowMs < waitsUntilMs && usage().debtMs(type, nowMs) > 0;
   }
 
   /** How many may be sent at once; {@link Integer#MAX_VALUE} without a limit. */

@@ -10,7 +10,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.IntPredicate;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.RequestHeader;
@@ -30,12 +29,18 @@ public final class LocalCall implements RequestContext {
     TimerTask schedule(long delayMs, Runnable task);
   }
 
+  /** Counts partitions that are to be created or deleted; only if strict may it refuse them. */
+  @FunctionalInterface
+  public interface MutationQuota {
+    boolean admits(int partitions, boolean isStrict);
+  }
+
   private final RequestHeader header;
   private final Caller client;
   private final String listenerName;
   private final Executor executor;
   private final Timers timers;
-  private final IntPredicate admitsMutations;
+  private final MutationQuota quota;
   private final long id = NEXT_ID.incrementAndGet();
   private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
   private boolean running;
@@ -44,8 +49,7 @@ public final class LocalCall implements RequestContext {
    * @param client whose rights count
    * @param listenerName clients of which listener to answer as
    * @param executor runs the handler and what waits for it
-   * @param admitsMutations whether the client's quota has room to create or delete so many
-   *     partitions
+   * @param quota the client's
    */
   public LocalCall(
       RequestHeader header,
@@ -53,13 +57,13 @@ public final class LocalCall implements RequestContext {
       String listenerName,
       Executor executor,
       Timers timers,
-      IntPredicate admitsMutations) {
+      MutationQuota quota) {
     this.header = header;
     this.client = client;
     this.listenerName = listenerName;
     this.executor = executor;
     this.timers = timers;
-    this.admitsMutations = admitsMutations;
+    this.quota = quota;
   }
 
   /** The answer, on one of the executor's threads; fails as the handler does. */
@@ -108,7 +112,9 @@ public final class LocalCall implements RequestContext {
 
   @Override
   public Errors countMutations(int partitions, int strictSince) {
-    return admitsMutations.test(partitions) ? Errors.NONE : Errors.THROTTLING_QUOTA_EXCEEDED;
+    return quota.admits(partitions, header.apiVersion() >= strictSince)
+        ? Errors.NONE
+        : Errors.THROTTLING_QUOTA_EXCEEDED;
   }
 
   @Override

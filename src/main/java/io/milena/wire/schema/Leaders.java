@@ -107,7 +107,7 @@ final class Leaders implements AutoCloseable {
                 "",
                 thread,
                 this::after,
-                _ -> true)
+                (_, _) -> true)
             .ask(handler, request, answer)
         : peers
             .call(null, leader.get().id(), api, version, CLIENT_ID, request, answer, TIMEOUT)

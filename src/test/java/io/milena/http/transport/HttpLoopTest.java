@@ -118,12 +118,12 @@ class HttpLoopTest {
             new QuotaEntity(Map.of("ip", Optional.empty())),
             HashTreePMap.singleton("connection_creation_rate", 1.0)));
     start(LONG, new ManualClock());
-    for (int i = 0; i < 10; i++) {
+    for (int i = 0; i < 11; i++) {
       connect().getOutputStream().write('G');
       serveNext();
     }
 
-    assertThat(connect().getInputStream().read()).isEqualTo(-1);
+    assertThat(begun).filteredOn(HttpSocket::isBeyondQuota).containsExactly(begun.getLast());
   }
 
   @Test

@@ -81,7 +81,7 @@ public final class InstallCommand implements Callable<Integer> {
     return new KnownConnector(
         known.map(KnownConnector::name).orElse(parts.group(2)),
         "",
-        name,
+        known.map(each -> each.coordinatesWith(name)).orElse(name),
         known.map(KnownConnector::licences).orElse("those of its makers"),
         List.of());
   }
