@@ -73,7 +73,7 @@ class ArchitectureTest {
           .layer("actors")
           .definedBy(
               "io.milena.metadata.actor",
-              "io.milena.replication.actor",
+              "io.milena.replication.actor..",
               "io.milena.coordinator.actor",
               "io.milena.group.actor")
           .layer("cluster")
@@ -208,6 +208,16 @@ class ArchitectureTest {
               "org.eclipse.jetty..",
               "org.glassfish..",
               "io.github.classgraph..");
+
+  /** Who could send a replica's actor a command could give it a role that the metadata has not. */
+  @ArchTest
+  static final ArchRule onlyTheNodesReplicasKnowTheirActors =
+      noClasses()
+          .that()
+          .resideOutsideOfPackage("io.milena.replication.actor..")
+          .should()
+          .dependOnClassesThat()
+          .resideInAPackage("io.milena.replication.actor.replica");
 
   /** Packages that were one: what they were divided by stays. */
   @ArchTest

@@ -1,5 +1,6 @@
 package io.milena.replication.actor;
 
+import io.milena.replication.actor.replica.ReplicaHandle;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;

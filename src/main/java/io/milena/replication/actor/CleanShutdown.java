@@ -3,6 +3,8 @@ package io.milena.replication.actor;
 import io.milena.log.LogDirectory;
 import io.milena.log.segment.LogFailedException;
 import io.milena.replication.ReplicaRole;
+import io.milena.replication.actor.replica.ReplicaCommand;
+import io.milena.replication.actor.replica.ReplicaHandle;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.LinkedHashMap;

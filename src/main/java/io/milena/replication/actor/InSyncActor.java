@@ -23,6 +23,8 @@ import io.milena.replication.InSyncProposal;
 import io.milena.replication.InSyncReports;
 import io.milena.replication.LedSet;
 import io.milena.replication.ReplicaRole;
+import io.milena.replication.actor.replica.ReplicaCommand;
+import io.milena.replication.actor.replica.ReplicaHandle;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -7,6 +7,7 @@ import io.milena.log.compaction.ThrottledPace;
 import io.milena.log.segment.LogFailedException;
 import io.milena.replication.ReplicaConfig;
 import io.milena.replication.ReplicaRole;
+import io.milena.replication.actor.replica.ReplicaHandle;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.Collections;

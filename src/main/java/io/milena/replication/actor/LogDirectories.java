@@ -2,6 +2,7 @@ package io.milena.replication.actor;
 
 import io.milena.log.LogDirectory;
 import io.milena.log.segment.LogFailedException;
+import io.milena.replication.actor.replica.ReplicaHandle;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -6,6 +6,7 @@ import io.milena.log.LogMove;
 import io.milena.log.PartitionLog;
 import io.milena.log.compaction.ThrottledPace;
 import io.milena.log.segment.LogFailedException;
+import io.milena.replication.actor.replica.ReplicaHandle;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -8,6 +8,7 @@ import io.milena.log.recovery.OpenState;
 import io.milena.log.segment.LogFailedException;
 import io.milena.replication.ReplicaConfig;
 import io.milena.replication.ReplicaRole;
+import io.milena.replication.actor.replica.ReplicaHandle;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;

@@ -3,6 +3,7 @@ package io.milena.replication.actor;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataReply;
 import io.milena.metadata.command.TopicPartitions;
+import io.milena.replication.actor.replica.ReplicaHandle;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;

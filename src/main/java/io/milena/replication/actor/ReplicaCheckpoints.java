@@ -3,6 +3,7 @@ package io.milena.replication.actor;
 import io.milena.common.Clock;
 import io.milena.log.LogDirectory;
 import io.milena.log.segment.LogFailedException;
+import io.milena.replication.actor.replica.ReplicaHandle;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.Map;

@@ -3,6 +3,8 @@ package io.milena.replication.actor;
 import io.milena.files.OpenFiles;
 import io.milena.log.LogDirectory;
 import io.milena.log.segment.LogFailedException;
+import io.milena.replication.actor.replica.ReplicaCommand;
+import io.milena.replication.actor.replica.ReplicaHandle;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;

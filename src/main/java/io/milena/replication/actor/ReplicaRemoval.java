@@ -2,6 +2,8 @@ package io.milena.replication.actor;
 
 import io.milena.log.LogDirectory;
 import io.milena.log.PartitionLog;
+import io.milena.replication.actor.replica.ReplicaCommand;
+import io.milena.replication.actor.replica.ReplicaHandle;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;

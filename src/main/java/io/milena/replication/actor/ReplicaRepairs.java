@@ -6,6 +6,7 @@ import io.milena.log.recovery.RecoveryReport;
 import io.milena.log.segment.LogFailedException;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.placement.RepairSource;
+import io.milena.replication.actor.replica.ReplicaHandle;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

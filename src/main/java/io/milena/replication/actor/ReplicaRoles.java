@@ -7,6 +7,8 @@ import io.milena.metadata.image.PartitionImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
 import io.milena.replication.ReplicaConfig;
+import io.milena.replication.actor.replica.ReplicaCommand;
+import io.milena.replication.actor.replica.ReplicaHandle;
 import java.util.List;
 import java.util.Objects;
 import org.apache.kafka.common.Uuid;

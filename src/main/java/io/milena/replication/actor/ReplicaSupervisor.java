@@ -9,6 +9,9 @@ import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.TimerScheduler;
 import io.milena.log.PartitionLog;
 import io.milena.replication.ReplicaConfig;
+import io.milena.replication.actor.replica.ReplicaActor;
+import io.milena.replication.actor.replica.ReplicaCommand;
+import io.milena.replication.actor.replica.ReplicaHandle;
 import java.time.Duration;
 
 /**

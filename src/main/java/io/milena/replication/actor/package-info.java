@@ -1,4 +1,7 @@
-/** One persistent actor for each partition replica, the only writer of its segment files. */
+/**
+ * The replicas of a node together: their logs are opened, given roles, cleaned, moved and removed
+ * as the metadata says.
+ */
 @NullMarked
 package io.milena.replication.actor;
 

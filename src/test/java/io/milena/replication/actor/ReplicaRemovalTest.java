@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.common.Clock;
 import io.milena.log.LogDirectory;
+import io.milena.replication.actor.replica.ReplicaHandle;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

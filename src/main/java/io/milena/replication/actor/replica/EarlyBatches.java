@@ -1,4 +1,4 @@
-package io.milena.replication.actor;
+package io.milena.replication.actor.replica;
 
 import io.milena.log.PartitionLog;
 import java.util.ArrayDeque;

@@ -1,4 +1,4 @@
-package io.milena.replication.actor;
+package io.milena.replication.actor.replica;
 
 import akka.actor.typed.javadsl.TimerScheduler;
 import io.milena.common.Clock;

@@ -1,4 +1,4 @@
-package io.milena.replication.actor;
+package io.milena.replication.actor.replica;
 
 import io.milena.common.Clock;
 import java.time.Duration;
@@ -12,7 +12,7 @@ import org.slf4j.LoggerFactory;
  * once, and once that there is space again; and it asks the metadata group to go on without it, so
  * that no acknowledgement waits for it.
  */
-final class DiskSpace {
+public final class DiskSpace {
 
   private static final Logger LOG = LoggerFactory.getLogger(DiskSpace.class);
 
@@ -32,7 +32,7 @@ final class DiskSpace {
   /**
    * @param leaveInSync asks the metadata group that others lead, and are in sync without this node
    */
-  DiskSpace(Supplier<CompletionStage<?>> leaveInSync, Clock clock) {
+  public DiskSpace(Supplier<CompletionStage<?>> leaveInSync, Clock clock) {
     this.leaveInSync = leaveInSync;
     this.clock = clock;
   }

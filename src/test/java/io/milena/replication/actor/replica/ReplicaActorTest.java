@@ -1,4 +1,4 @@
-package io.milena.replication.actor;
+package io.milena.replication.actor.replica;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;

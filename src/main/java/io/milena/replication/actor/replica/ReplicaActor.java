@@ -1,4 +1,4 @@
-package io.milena.replication.actor;
+package io.milena.replication.actor.replica;
 
 import akka.actor.typed.Behavior;
 import akka.actor.typed.PostStop;
@@ -38,7 +38,7 @@ import org.slf4j.LoggerFactory;
  * In fsync mode the view's high watermark and the acknowledgement wait for a flush that covers the
  * append; all appends that came while one flush ran share the next (group commit).
  */
-final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand> {
+public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand> {
 
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaActor.class);
 
@@ -56,7 +56,7 @@ final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand> {
    * @param onOffline told that a replica went offline, and of the failure of its log if it had one
    * @param inSync told how the followers of a replica do that leads
    */
-  record Environment(
+  public record Environment(
       int nodeId,
       Clock clock,
       Executor io,
@@ -86,7 +86,8 @@ final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand> {
   private boolean offline;
   private boolean closed;
 
-  static Behavior<ReplicaCommand> create(
+  /** The actor of a log that is open, which nobody else writes to from now on. */
+  public static Behavior<ReplicaCommand> create(
       ReplicaHandle handle,
       PartitionLog log,
       ReplicaConfig config,

@@ -1,4 +1,4 @@
-package io.milena.replication.actor;
+package io.milena.replication.actor.replica;
 
 import akka.actor.typed.ActorRef;
 import io.milena.log.LogDirectory;
@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  * still being opened. Commands that come before the actor are parked in order, up to {@link
  * #PARKED_MAX}; past that appends are refused with a retriable error.
  */
-final class ReplicaHandle implements Replica {
+public final class ReplicaHandle implements Replica {
 
   /**
    * One in-flight request of some hundred producers each; a log opens in milliseconds unless it
@@ -69,7 +69,7 @@ final class ReplicaHandle implements Replica {
    * @param logStartOffset first readable offset
    * @param highWatermark exclusive
    */
-  record Offsets(long recoveryPoint, long logStartOffset, long highWatermark) {}
+  public record Offsets(long recoveryPoint, long logStartOffset, long highWatermark) {}
 
   private final Supplier<Offsets> atStart;
 
@@ -93,7 +93,7 @@ final class ReplicaHandle implements Replica {
    * @param atStart what the checkpoint files said when the node started; asked until the log is
    *     open
    */
-  ReplicaHandle(
+  public ReplicaHandle(
       TopicPartition partition, Uuid topicId, int replicaSetId, Supplier<Offsets> atStart) {
     this.partition = partition;
     this.topicId = topicId;
@@ -117,12 +117,12 @@ final class ReplicaHandle implements Replica {
   }
 
   /** True once the log is open and an actor owns it. */
-  boolean isAttached() {
+  public boolean isAttached() {
     return actor != null;
   }
 
   /** What the checkpoint files should say now. Any thread. */
-  Offsets offsets() {
+  public Offsets offsets() {
     ReplicaView current = view;
     if (hasLog && current.role() != ReplicaRole.OFFLINE) {
       return new Offsets(
@@ -133,21 +133,22 @@ final class ReplicaHandle implements Replica {
   }
 
   /** Whether its log was open, now or before it failed. */
-  boolean hasHadLog() {
+  public boolean hasHadLog() {
     return hasLog;
   }
 
   /** The newest configuration; null before the first. */
-  @Nullable ReplicaConfig config() {
+  public @Nullable ReplicaConfig config() {
     return config;
   }
 
-  void config(ReplicaConfig newConfig) {
+  /** Notes it for {@link #config()}; the actor is told by a command. */
+  public void config(ReplicaConfig newConfig) {
     config = newConfig;
   }
 
   /** Tells what the replica is from now on, unless it was told just that before. Image thread. */
-  void assign(ReplicaCommand role) {
+  public void assign(ReplicaCommand role) {
     if (!role.equals(assigned)) {
       assigned = role;
       tell(role);
@@ -155,48 +156,52 @@ final class ReplicaHandle implements Replica {
   }
 
   /** Whether other nodes have replicas of the partition. */
-  boolean hasOthers() {
+  public boolean hasOthers() {
     return hasOthers;
   }
 
   /** Whether a replica that failed so comes back by itself, with a copy from another node. */
-  boolean isRepairable(Throwable failure) {
+  public boolean isRepairable(Throwable failure) {
     return hasOthers && failure instanceof LogFailedException log && log.isRepairable();
   }
 
-  void hasOthers(boolean others) {
+  /** Sets {@link #hasOthers()}. */
+  public void hasOthers(boolean others) {
     hasOthers = others;
   }
 
   /** Whether producers could do without this replica. */
-  void othersSuffice(boolean suffice) {
+  public void othersSuffice(boolean suffice) {
     othersSuffice = suffice;
   }
 
-  int replicaSetId() {
+  /** The replica set that the partition is in now. */
+  public int replicaSetId() {
     return replicaSetId;
   }
 
   /** The log directory that its log lies in; null while that is not known. */
-  @Nullable LogDirectory directory() {
+  public @Nullable LogDirectory directory() {
     return directory;
   }
 
-  void directory(LogDirectory newDirectory) {
+  /** Its log lies there from now on. */
+  public void directory(LogDirectory newDirectory) {
     directory = newDirectory;
   }
 
   /** The log directory that its log is about to go on in; null when it is not about to move. */
-  @Nullable LogDirectory movingTo() {
+  public @Nullable LogDirectory movingTo() {
     return movingTo;
   }
 
-  void movingTo(@Nullable LogDirectory newDirectory) {
+  /** A move begins; null once it has ended. */
+  public void movingTo(@Nullable LogDirectory newDirectory) {
     movingTo = newDirectory;
   }
 
   /** The partition is in another set from now on. */
-  void replicaSetId(int newSetId) {
+  public void replicaSetId(int newSetId) {
     replicaSetId = newSetId;
   }
 
@@ -354,7 +359,7 @@ final class ReplicaHandle implements Replica {
   }
 
   /** Sends a command to the actor, or parks it; false when it cannot be parked. */
-  boolean tell(ReplicaCommand command) {
+  public boolean tell(ReplicaCommand command) {
     ActorRef<ReplicaCommand> target = actor;
     if (target != null) {
       target.tell(command);
@@ -369,7 +374,7 @@ final class ReplicaHandle implements Replica {
    * @throws IOException when the replica is not here any more, or the change failed, which takes it
    *     offline
    */
-  void onActor(Consumer<PartitionLog> change) throws IOException, InterruptedException {
+  public void onActor(Consumer<PartitionLog> change) throws IOException, InterruptedException {
     CompletableFuture<Void> done = new CompletableFuture<>();
     if (!tell(new ReplicaCommand.ChangeLog(change::accept, done))) {
       throw new IOException(partition + " is not on this node any more");
@@ -418,7 +423,7 @@ final class ReplicaHandle implements Replica {
    * The log cannot be opened at the moment, but will be tried again: who asks something is refused,
    * what else comes is parked.
    */
-  void failForNow() {
+  public void failForNow() {
     List<ReplicaCommand> refused = new ArrayList<>();
     synchronized (this) {
       publish(EmptyViews.OFFLINE);
@@ -431,12 +436,12 @@ final class ReplicaHandle implements Replica {
   }
 
   /** Says where the recovery point can be read; before the actor publishes its first view. */
-  void recoveryPoint(LongSupplier newRecoveryPoint) {
+  public void recoveryPoint(LongSupplier newRecoveryPoint) {
     recoveryPoint = newRecoveryPoint;
   }
 
   /** The log is open and this actor owns it: parked commands reach it first. */
-  synchronized void attach(ActorRef<ReplicaCommand> ref) {
+  public synchronized void attach(ActorRef<ReplicaCommand> ref) {
     ArrayDeque<ReplicaCommand> waiting = parked;
     parked = null;
     if (waiting != null) {
@@ -461,7 +466,7 @@ final class ReplicaHandle implements Replica {
    * The log failed, and is going to be opened once more: what is told from now on reaches the next
    * actor, and who asks something meanwhile is refused. Image thread.
    */
-  void reopen() {
+  public void reopen() {
     ActorRef<ReplicaCommand> former;
     synchronized (this) {
       former = actor;
@@ -475,7 +480,7 @@ final class ReplicaHandle implements Replica {
   }
 
   /** The log could not be opened: everything parked, and everything to come, is refused. */
-  void fail() {
+  public void fail() {
     ArrayDeque<ReplicaCommand> waiting;
     synchronized (this) {
       waiting = parked;

@@ -1,4 +1,4 @@
-package io.milena.replication.actor;
+package io.milena.replication.actor.replica;
 
 import io.milena.log.segment.FileRegion;
 import io.milena.log.segment.LogView;

@@ -1,10 +1,10 @@
-package io.milena.replication.actor;
+package io.milena.replication.actor.replica;
 
 import io.milena.log.PartitionLog;
 
 /** A change to a log that only its writer may make. */
 @FunctionalInterface
-interface LogChange {
+public interface LogChange {
 
   /** Makes the change; called on the replica's actor. */
   void apply(PartitionLog log);

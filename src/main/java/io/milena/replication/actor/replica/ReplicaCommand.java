@@ -1,4 +1,4 @@
-package io.milena.replication.actor;
+package io.milena.replication.actor.replica;
 
 import io.milena.log.PartitionLog;
 import io.milena.log.batch.AppendOrigin;
@@ -14,7 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 
 /** What a {@link ReplicaActor} is asked. All of it stays on the node: bytes travel by reference. */
-sealed interface ReplicaCommand {
+public sealed interface ReplicaCommand {
 
   /** See {@link io.milena.replication.Replica#append}. */
   record Append(
