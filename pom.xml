@@ -767,7 +767,7 @@
       <properties>
         <skipUnitTests>true</skipUnitTests>
         <excludedFaults/>
-        <integrationTests>io/milena/faults/*IT.java,**/FewMapsIT.java</integrationTests>
+        <integrationTests>io/milena/faults/*IT.java,**/FewMapsIT.java,**/LocalClusterIT.java</integrationTests>
         <integration.jvm.args>-XX:+UseSerialGC -Dmilena.nodes.compiler=4</integration.jvm.args>
         <integrationTestReruns>0</integrationTestReruns>
       </properties>

@@ -20,6 +20,7 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -42,6 +43,7 @@ class LocalClusterIT {
     }
   }
 
+  @Tag("whole-list")
   @Test
   void aNodeIsKilledAndStartedAgainAndAllAreStoppedTogetherAndStartedElsewhere() throws Exception {
     int port = firstOfFreePorts();

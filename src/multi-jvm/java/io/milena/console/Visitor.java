@@ -78,6 +78,9 @@ public final class Visitor implements AutoCloseable {
   /** Goes to another site. The browser keeps the page, frozen, for its button Back. */
   public void leave() throws Exception {
     browser.call("Page.navigate", Map.of("url", "about:blank"));
+    // Of a frozen page the browser does not tell that its requests have ended.
+    evaluate("0");
+    requestsUnderWay.clear();
   }
 
   /** Waits until the page has each of the texts; all white space in it is one blank. */
@@ -232,11 +235,14 @@ public final class Visitor implements AutoCloseable {
     assertThat(requestsUnderWay).isNotEmpty();
     String other =
         browser.call("Target.createTarget", Map.of("url", "about:blank")).path("targetId").asText();
-    Await.until(requestsUnderWay::isEmpty, "a hidden page ends its requests");
-    meanwhile.call();
-    assertThat(requestsUnderWay).isEmpty();
-    browser.call("Target.closeTarget", Map.of("targetId", other));
-    browser.call("Page.bringToFront", Map.of());
+    try {
+      Await.until(requestsUnderWay::isEmpty, "a hidden page ends its requests");
+      meanwhile.call();
+      assertThat(requestsUnderWay).isEmpty();
+    } finally {
+      browser.call("Target.closeTarget", Map.of("targetId", other));
+      browser.call("Page.bringToFront", Map.of());
+    }
   }
 
   /** The lines of a file, once it is downloaded. */

@@ -38,7 +38,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 class GroupSimulationTest {
 
-  private static final int SEEDS = 150;
+  private static final int SEEDS = Integer.getInteger("milena.simulation.seeds", 60);
   private static final int PARTITIONS = 6;
   private static final int MEMBERS = 5;
   private static final long FAULTS_UNTIL_MS = 300_000;

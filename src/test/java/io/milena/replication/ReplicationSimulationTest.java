@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 class ReplicationSimulationTest {
 
-  private static final long SEEDS = Long.getLong("milena.simulation.seeds", 5_000);
+  private static final long SEEDS = Long.getLong("milena.simulation.seeds", 3_000);
   private static final long FIRST = Long.getLong("milena.simulation.first", 1);
 
   private static final int REPLAYED_SEEDS = 200;

@@ -3,6 +3,8 @@ package io.milena.group.actor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
+import akka.actor.typed.Behavior;
+import akka.actor.typed.javadsl.Behaviors;
 import io.milena.common.Clock;
 import io.milena.coordinator.actor.FakeMetadata;
 import io.milena.coordinator.actor.FakeReplica;
@@ -14,6 +16,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -72,7 +75,18 @@ public final class CoordinatorFixture implements AutoCloseable {
           }
         };
     coordinator = new GroupCoordinator(FakeMetadata.NODE_ID, config, directory, metadata, clock);
-    kit.spawn(coordinator.behavior());
+    CompletableFuture<Boolean> started = new CompletableFuture<>();
+    kit.spawn(telling(started, coordinator.behavior()));
+    get(started);
+  }
+
+  /** Until its actor has begun a coordinator refuses what it would else have wait. */
+  private static <T> Behavior<T> telling(CompletableFuture<Boolean> started, Behavior<T> behavior) {
+    return Behaviors.setup(context -> {
+      Behavior<T> begun = Behavior.start(behavior, context);
+      started.complete(true);
+      return begun;
+    });
   }
 
   /** Small and quick: 4 partitions, no initial delay, expiry every 50 ms. */

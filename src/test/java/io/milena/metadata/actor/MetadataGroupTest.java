@@ -40,6 +40,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.protocol.Errors;
@@ -154,6 +155,24 @@ class MetadataGroupTest {
         .failsWithin(DEADLINE)
         .withThrowableThat()
         .withMessageContaining("upgrade --feature milena.formats.version=6");
+  }
+
+  @Test
+  void aChangeThatWouldReachNoFollowerIsRefusedAndTheGroupGoesOn() throws Exception {
+    Node node = new Node(0);
+    node.startAlone();
+    node.registerAndUnfence();
+    Map<String, String> large =
+        Map.of("leader.replication.throttled.replicas", "0:0,".repeat(7_000) + "0:0");
+    List<NewTopic> topics =
+        IntStream.range(0, 200)
+            .mapToObj(i -> new NewTopic("large-" + i, 1, 1, Map.of(), large, false))
+            .toList();
+
+    assertThatThrownBy(() -> node.submit(new MetadataCommand.CreateTopics(topics, false)))
+        .hasMessageContaining("too large for the metadata group");
+
+    assertThat(node.create("large-0", 1).error()).isEqualTo(Errors.NONE);
   }
 
   @Test
