@@ -1,6 +1,5 @@
 package io.milena.node;
 
-import io.milena.node.caching.EarlyCryptography;
 import io.milena.node.joining.FirstStart;
 import io.milena.node.settings.NodeConfig;
 import io.milena.node.settings.StartOptions;
@@ -15,9 +14,9 @@ import org.slf4j.LoggerFactory;
  * cannot start, or its disks have failed, 2 wrong arguments or configuration, 5 the port or the
  * data directory is in use.
  *
- * <p>bin/milena passes {@code milena.started}, {@code milena.kind} as it names start-up caches and,
- * for a daemon, {@code milena.log}, the file that the output goes to. Once it serves it prints a
- * banner and writes {@code DIR/milena.ready}, see {@link OwnFiles}.
+ * <p>bin/milena passes {@code milena.started} and, for a daemon, {@code milena.log}, the file that
+ * the output goes to. Once it serves it prints a banner and writes {@code DIR/milena.ready}, see
+ * {@link OwnFiles}.
  */
 public final class Main {
 
@@ -35,9 +34,6 @@ public final class Main {
     // Kafka's code hands a key in PEM to the JDK by a key store, which encrypts and decrypts it in
     // 10,000 rounds. These protect nothing: it stays in memory, and a node writes no key store.
     Security.setProperty("keystore.pkcs12.keyPbeIterationCount", "1");
-    if (System.getProperty("milena.kind", "").endsWith("-secure")) {
-      EarlyCryptography.begin();
-    }
     OwnFiles files = OwnFiles.of(arguments);
     Node node;
     Optional<FirstStart> first;
