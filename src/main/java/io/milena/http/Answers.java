@@ -72,8 +72,9 @@ public final class Answers {
   /** The same under a content type of its own. */
   public static HttpResponse error(HttpFailure failure, ContentType type) {
     HttpResponse response = json(failure.status(), type, object(failure));
-    return failure.status() == 503 || failure.status() == 429
-        ? response.addHeader(RawHeader.create("Retry-After", "1"))
+    return failure.retryAfterSeconds() > 0
+        ? response.addHeader(
+            RawHeader.create("Retry-After", Long.toString(failure.retryAfterSeconds())))
         : response;
   }
 

@@ -18,6 +18,7 @@ public final class HttpFailure extends RuntimeException {
 
   private final int status;
   private final int code;
+  private final long retryAfterSeconds;
 
   /**
    * @param status HTTP status
@@ -25,9 +26,15 @@ public final class HttpFailure extends RuntimeException {
    * @param message what happened, to what, and what to do
    */
   public HttpFailure(int status, int code, String message) {
+    this(status, code, message, status == 503 || status == 429 ? 1 : 0);
+  }
+
+  /** The same for a request that may be sent again after so many seconds. */
+  HttpFailure(int status, int code, String message, long retryAfterSeconds) {
     super(Utf8.printable(message), null, false, false);
     this.status = status;
     this.code = code;
+    this.retryAfterSeconds = retryAfterSeconds;
   }
 
   /** A request that cannot be served as it is. */
@@ -57,6 +64,11 @@ public final class HttpFailure extends RuntimeException {
     if (error != Errors.NONE) {
       throw message == null || message.isEmpty() ? of(error) : of(error, message);
     }
+  }
+
+  /** 0 where waiting does not help. */
+  long retryAfterSeconds() {
+    return retryAfterSeconds;
   }
 
   public int status() {

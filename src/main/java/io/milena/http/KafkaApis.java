@@ -124,12 +124,14 @@ public final class KafkaApis {
 
   /** Fails with 429 while the client has to wait for what was counted. */
   void requireRoom(QuotaType type) {
-    long waitMs = quotas.debtMs(client.principal().getName(), type);
-    if (waitMs > 0) {
-      throw HttpFailure.of(
-          Errors.THROTTLING_QUOTA_EXCEEDED,
+    long seconds = Math.ceilDiv(quotas.debtMs(client.principal().getName(), type), 1000);
+    if (seconds > 0) {
+      throw new HttpFailure(
+          429,
+          429,
           "%s is beyond its %s, and nothing of this request is done: send it again in %d s"
-              .formatted(client.principal(), type.key(), Math.ceilDiv(waitMs, 1000)));
+              .formatted(client.principal(), type.key(), seconds),
+          seconds);
     }
   }
 

@@ -6,6 +6,8 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.LogbackServiceProvider;
 import ch.qos.logback.core.ConsoleAppender;
 import ch.qos.logback.core.encoder.LayoutWrappingEncoder;
+import ch.qos.logback.core.filter.Filter;
+import ch.qos.logback.core.spi.FilterReply;
 import java.util.Map;
 import java.util.TreeMap;
 import org.slf4j.Logger;
@@ -41,6 +43,7 @@ public final class NodeLogging extends LogbackServiceProvider {
     ConsoleAppender<ILoggingEvent> console = new ConsoleAppender<>();
     console.setContext(context);
     console.setEncoder(encoder);
+    console.addFilter(new EarlyAnswers());
     console.start();
     context.getLogger(Logger.ROOT_LOGGER_NAME).addAppender(console);
     context.getLogger(Logger.ROOT_LOGGER_NAME).setLevel(Level.WARN);
@@ -58,6 +61,20 @@ public final class NodeLogging extends LogbackServiceProvider {
     context.getLogger("akka.stream.Materializer").setLevel(Level.ERROR);
     context.getLogger("akka.remote.PhiAccrualFailureDetector").setLevel(Level.ERROR);
     context.start();
+  }
+
+  /**
+   * Akka HTTP warns of each stream of records that is answered while it comes, as it is meant to
+   * be.
+   */
+  private static final class EarlyAnswers extends Filter<ILoggingEvent> {
+    @Override
+    public FilterReply decide(ILoggingEvent event) {
+      return String.valueOf(event.getFormattedMessage())
+              .startsWith("Sending an 2xx 'early' response")
+          ? FilterReply.DENY
+          : FilterReply.NEUTRAL;
+    }
   }
 
   /** The level in force of each logger there is, by name; the one above all is called root. */

@@ -31,6 +31,9 @@ public final class ConnectorSettings {
   static final String ICEBERG_CONTROL_GROUPS = "iceberg.control.group-id-prefix";
   static final String ICEBERG_TRANSACTIONAL_IDS = "iceberg.coordinator.transactional.prefix";
 
+  /** Stands for the addresses of the cluster that the worker is at. */
+  private static final String OWN_CLUSTER = "${worker:bootstrap.servers}";
+
   private static final String GROUP = "consumer.override.group.id";
   private static final String HISTORY = "schema.history.internal";
   private static final String CHECKSUM = "milena.checksum";
@@ -82,7 +85,13 @@ public final class ConnectorSettings {
     all.put("name", pipeline.name());
     if (KnownConnector.ofClass(own.getOrDefault(Pipeline.CONNECTOR, ""))
         .equals(KnownConnector.named("iceberg"))) {
-      addForIceberg(all, qualified, login);
+      addForIceberg(all, qualified);
+    }
+    // Clients that Iceberg and MirrorMaker make themselves; no other cluster is told the password.
+    for (String client : List.of("iceberg.kafka.", "source.cluster.", "target.cluster.")) {
+      if (OWN_CLUSTER.equals(all.get(client + "bootstrap.servers"))) {
+        login.forEach(setting -> all.putIfAbsent(client + setting, "${worker:" + setting + "}"));
+      }
     }
     all.put(DIRECTORY, pipeline.file().directory());
     all.put(CHECKSUM, checksum(all));
@@ -97,15 +106,12 @@ public final class ConnectorSettings {
   /**
    * It has clients of its own. Named after the pipeline, what they use can be granted to it alone.
    */
-  private static void addForIceberg(Map<String, String> all, String name, Set<String> login) {
+  private static void addForIceberg(Map<String, String> all, String name) {
     all.putIfAbsent("iceberg.connect.group-id", consumerGroup(all));
     all.putIfAbsent(ICEBERG_CONTROL_TOPIC, name + "-control");
     all.putIfAbsent(ICEBERG_CONTROL_GROUPS, "connect-" + name + "-control-");
     all.putIfAbsent(ICEBERG_TRANSACTIONAL_IDS, "connect-" + name + "-control-");
-    if (all.putIfAbsent("iceberg.kafka.bootstrap.servers", "${worker:bootstrap.servers}") == null) {
-      login.forEach(
-          setting -> all.putIfAbsent("iceberg.kafka." + setting, "${worker:" + setting + "}"));
-    }
+    all.putIfAbsent("iceberg.kafka.bootstrap.servers", OWN_CLUSTER);
   }
 
   private static void addForDebezium(
@@ -133,7 +139,7 @@ public final class ConnectorSettings {
         && pipeline.settings().getOrDefault(HISTORY, "Kafka").contains("Kafka")
         && !pipeline.settings().containsKey(HISTORY + ".kafka.bootstrap.servers")) {
       all.put(HISTORY_TOPIC, own + "-schema-history");
-      all.put(HISTORY + ".kafka.bootstrap.servers", "${worker:bootstrap.servers}");
+      all.put(HISTORY + ".kafka.bootstrap.servers", OWN_CLUSTER);
       for (String setting : login) {
         all.put(HISTORY + ".producer." + setting, "${worker:" + setting + "}");
         all.put(HISTORY + ".consumer." + setting, "${worker:" + setting + "}");

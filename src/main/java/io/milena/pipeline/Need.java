@@ -110,10 +110,42 @@ public record Need(String setting, ResourcePattern resource, List<AclOperation> 
         needs.add(named("", CLUSTER, Resource.CLUSTER_NAME, DESCRIBE_CONFIGS));
       }
     }
+    Pipeline.items(settings, "source.cluster.alias")
+        .forEach(alias -> needs.addAll(ofMirror(alias, settings)));
     // KIP-618: one for each task, and one by which offsets are reset.
     String transactionalId = group.name() + "-" + settings.get("name");
     needs.add(prefixed("", TRANSACTIONAL_ID, transactionalId + "-", WRITE));
     needs.add(named("", TRANSACTIONAL_ID, transactionalId, WRITE));
+    return needs;
+  }
+
+  /**
+   * MirrorMaker (KIP-382) keeps partitions and settings of its copies as those of the originals.
+   */
+  private static List<Need> ofMirror(String alias, Map<String, String> settings) {
+    List<Need> needs = new ArrayList<>();
+    String dot = settings.getOrDefault("replication.policy.separator", ".");
+    if (settings.getOrDefault("replication.policy.class", "Default").contains("Default")) {
+      needs.add(
+          prefixed(
+              "source.cluster.alias",
+              TOPIC,
+              alias + dot,
+              CREATE,
+              WRITE,
+              AclOperation.ALTER,
+              AclOperation.ALTER_CONFIGS));
+    }
+    if ("target".equals(settings.get("offset-syncs.topic.location"))) {
+      needs.add(
+          named(
+              "offset-syncs.topic.location",
+              TOPIC,
+              String.join(dot, "mm2-offset-syncs", alias, "internal"),
+              CREATE,
+              READ,
+              WRITE));
+    }
     return needs;
   }
 

@@ -18,7 +18,13 @@ final class Usage {
   private final MeasurableStat stat;
   private MetricConfig config;
 
-  /** Outlasts the samples, which forget a large amount before it is paid for. */
+  /**
+   * When all that was borrowed is paid for, at the limit's rate: samples forget a large amount
+   * before.
+   */
+  private double paidAtMs = Double.NEGATIVE_INFINITY;
+
+  /** The same, or later for what others have recorded. */
   private long inDebtUntilMs = Long.MIN_VALUE;
 
   Usage(QuotaType type, QuotaWindow window, double limit, long nowMs) {
@@ -37,6 +43,7 @@ final class Usage {
   synchronized void limit(double limit) {
     if (limit != config.quota().bound()) {
       config = window.with(limit);
+      paidAtMs = Double.NEGATIVE_INFINITY;
       inDebtUntilMs = Long.MIN_VALUE;
     }
   }
@@ -69,9 +76,12 @@ final class Usage {
    */
   synchronized int borrow(double amount, long nowMs) {
     record(amount, nowMs);
-    int waitMs = throttleMs(nowMs);
-    inDebtUntilMs = Math.max(inDebtUntilMs, nowMs + waitMs);
-    return waitMs;
+    long savedMsMax = TimeUnit.SECONDS.toMillis((window.samples() - 1L) * window.sampleSeconds());
+    paidAtMs =
+        Math.max(paidAtMs, (double) (nowMs - savedMsMax))
+            + amount / config.quota().bound() * TimeUnit.SECONDS.toMillis(1);
+    inDebtUntilMs = Math.max((long) paidAtMs, nowMs + throttleMs(nowMs));
+    return (int) Math.min(debtMs(nowMs), Integer.MAX_VALUE);
   }
 
   synchronized long debtMs(long nowMs) {

@@ -142,7 +142,7 @@ class HttpQuotasTest {
 
     assertThat(refused.statusCode()).isEqualTo(429);
     assertThat(refused.body()).contains("producer_byte_rate");
-    assertThat(refused.headers().firstValue("Retry-After")).isPresent();
+    assertThat(refused.headers().firstValueAsLong("Retry-After").orElse(0)).isGreaterThan(100);
     limit("producer_byte_rate", null);
     assertThat(produce("sent", "next").body()).contains("\"offset\":1");
   }

@@ -101,6 +101,21 @@ class PipelineTest {
   }
 
   @Test
+  void mirrorMakerLogsInToTheWorkersClusterAloneAndMayMakeItsCopies() {
+    WorkerGroup group = new WorkerGroup("connect");
+    Pipeline example =
+        of("a.properties", KnownConnector.named("mirror-maker").orElseThrow().example());
+    Map<String, String> settings = ConnectorSettings.of(example, group, Set.of("sasl.jaas.config"));
+
+    assertThat(settings)
+        .containsKey("target.cluster.sasl.jaas.config")
+        .doesNotContainKey("source.cluster.sasl.jaas.config");
+    assertThat(Need.of(group, settings, false))
+        .extracting(need -> need.resource().name())
+        .contains("old.", "mm2-offset-syncs.old.internal");
+  }
+
+  @Test
   void anotherReleaseKeepsItsLibraries() {
     assertThat(
             KnownConnector.named("iceberg")

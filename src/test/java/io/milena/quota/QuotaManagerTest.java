@@ -74,6 +74,12 @@ class QuotaManagerTest {
         .isEqualTo(90_000);
     assertThat(quotas.usage(null, "ana", "", 60_000).debtMs(QuotaType.PRODUCER_BYTE_RATE, 60_000))
         .isEqualTo(30_000);
+    assertThat(
+            quotas
+                .usage(null, "ana", "", 60_000)
+                .borrow(QuotaType.PRODUCER_BYTE_RATE, 5_000, 60_000))
+        .as("what is borrowed meanwhile adds to it")
+        .isEqualTo(35_000);
   }
 
   @Test
