@@ -144,7 +144,8 @@ public record Need(String setting, ResourcePattern resource, List<AclOperation> 
               String.join(dot, "mm2-offset-syncs", alias, "internal"),
               CREATE,
               READ,
-              WRITE));
+              WRITE,
+              DESCRIBE_CONFIGS));
     }
     return needs;
   }

@@ -119,7 +119,9 @@ public final class GrantCommand implements Callable<Integer> {
                   + ": write out the names of topics and groups, or give the rights by 'bin/milena"
                   + " acls add'");
         }
-        if (own.stream().noneMatch(need -> need.setting().matches("(kafka\\.)?topic.*"))) {
+        if (own.stream()
+            .noneMatch(
+                need -> need.setting().matches("(kafka\\.)?topic.*|source\\.cluster\\.alias"))) {
           output.warning(
               file.fileName()
                   + " does not tell which topics it uses: give the rights on them by 'bin/milena"
