@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -20,6 +21,7 @@ import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.GroupState;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AccessControlEntry;
 import org.apache.kafka.common.acl.AclBinding;
@@ -254,6 +256,14 @@ class HttpRightsTest {
         producer.send(new ProducerRecord<>(TOPIC, "1")).get();
       }
     }
+    // The stream of the row before leaves the group only after its answer.
+    HttpClients.until(
+        () ->
+            admin.listGroups().all().get().stream()
+                .noneMatch(each ->
+                    each.groupId().equals(GROUP)
+                        && !each.groupState().equals(Optional.of(GroupState.EMPTY))),
+        "the group is empty");
     admin.alterConsumerGroupOffsets(GROUP, Map.of(PARTITION, new OffsetAndMetadata(0))).all().get();
   }
 
