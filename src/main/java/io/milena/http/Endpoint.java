@@ -28,10 +28,10 @@ public record Endpoint(String method, String pattern, Handler handler) {
     return new Endpoint(
         method,
         pattern,
-        exchange ->
-            exchange.socket().streamsTo(exchange.client().principal().getName())
-                ? handler.handle(exchange).thenApply(Answers::last)
-                : handler.handle(exchange));
+        exchange -> {
+          exchange.socket().streamsTo(exchange.client().principal().getName());
+          return handler.handle(exchange);
+        });
   }
 
   /**

@@ -99,7 +99,7 @@ public final class ConnectorSettings {
   }
 
   /** The consumer group of a sink that has these settings. */
-  public static String consumerGroup(Map<String, String> settings) {
+  static String consumerGroup(Map<String, String> settings) {
     return settings.getOrDefault(GROUP, "connect-" + settings.get("name"));
   }
 

@@ -150,11 +150,14 @@ class HttpLoginsTest {
 
   @Test
   void aStreamEndsWithItsSession() throws Exception {
-    HttpResponse<InputStream> stream =
-        http.open(HttpClients.as("ana", "sécret", http.request("/stream?topics=any*")));
+    // On a connection of its own, whose session has only just begun.
+    try (HttpClients own = new HttpClients(node.http())) {
+      HttpResponse<InputStream> stream =
+          own.open(HttpClients.as("ana", "sécret", http.request("/stream?topics=any*")));
 
-    assertThat(stream.statusCode()).isEqualTo(200);
-    assertThatThrownBy(stream.body()::readAllBytes).isInstanceOf(IOException.class);
+      assertThat(stream.statusCode()).isEqualTo(200);
+      assertThatThrownBy(stream.body()::readAllBytes).isInstanceOf(IOException.class);
+    }
   }
 
   @Test

@@ -148,6 +148,16 @@ class HttpQuotasTest {
   }
 
   @Test
+  void aStreamThatIsRefusedLeavesItsPaceToNobody() throws Exception {
+    limit("consumer_byte_rate", 1000.0);
+    HttpResponse<String> refused = http.get("/log/missing/0/batches");
+    limit("consumer_byte_rate", null);
+
+    assertThat(refused.statusCode()).isEqualTo(404);
+    assertThat(refused.headers().firstValue("Connection")).contains("close");
+  }
+
+  @Test
   void aPageComesAtOnceAndTheNextIsRefused() throws Exception {
     limit("consumer_byte_rate", 1000.0);
 

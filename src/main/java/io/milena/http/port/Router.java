@@ -161,7 +161,7 @@ final class Router {
     String pattern = found == null ? UNMATCHED : found.endpoint().pattern();
     return answer
         .exceptionally(failure -> failed(request, principal, failure))
-        .thenApply(response -> socket.isBeyondQuota() ? Answers.last(response) : response)
+        .thenApply(response -> socket.isLastAnswer() ? Answers.last(response) : response)
         .thenApply(response -> {
           if (found != null) {
             found.answered().complete(null);

@@ -236,17 +236,20 @@ public final class HttpSocket {
 
   /**
    * The answer is a stream of records: it goes at the pace of this user's {@code
-   * consumer_byte_rate}, and ends with the login.
-   *
-   * @return whether there is such a limit: then the answer has to close the connection
+   * consumer_byte_rate}, and ends with the login. With either limit it {@link #isLastAnswer is the
+   * last}.
    */
-  public boolean streamsTo(String user) {
+  public void streamsTo(String user) {
     if (!isLastAnswer) {
       outgoing = new Pace(quotas, QuotaType.CONSUMER_BYTE_RATE, user);
       endWithLogin();
       isLastAnswer = streamEndsAt != NEVER || sendableBytes() != Integer.MAX_VALUE;
     }
-    return isLastAnswer;
+  }
+
+  /** Whether the current answer has to close the connection, also where it is a refusal. */
+  public boolean isLastAnswer() {
+    return isLastAnswer || isBeyondQuota;
   }
 
   /**

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.common.Clock;
 import io.milena.metadata.image.security.QuotaEntity;
+import io.milena.node.Await;
 import io.milena.quota.QuotaManager;
 import io.milena.quota.QuotaWindow;
 import io.milena.wire.ManualClock;
@@ -20,7 +21,6 @@ import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -102,9 +102,7 @@ class HttpLoopTest {
 
     clock.advanceMs(6_000);
 
-    while (loop.connections() > 10 + 100 / 4) {
-      LockSupport.parkNanos(10_000_000);
-    }
+    Await.until(() -> loop.connections() <= 10 + 100 / 4, "strangers are closed");
     assertThat(loop.connections()).isEqualTo(35);
     for (HttpSocket admitted : begun.subList(0, 10)) {
       assertThat(admitted.read()).containsExactly('G');
