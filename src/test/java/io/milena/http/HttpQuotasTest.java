@@ -173,7 +173,7 @@ class HttpQuotasTest {
     limit("consumer_byte_rate", 1000.0);
     String before = waits("consumer_byte_rate");
     try (Socket reader = http.raw()) {
-      HttpClients.write(reader, "GET " + path + " HTTP/1.1\r\nHost: localhost\r\n\r\n");
+      HttpClients.write(reader, "GET " + path + "&limit=1 HTTP/1.1\r\nHost: localhost\r\n\r\n");
       HttpClients.until(() -> !waits("consumer_byte_rate").equals(before), "it waits");
     }
     HttpClients.until(
