@@ -3,13 +3,11 @@ package io.milena.cluster;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.core.JacksonException;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import io.milena.files.AtomicFileWriter;
 import io.milena.metadata.image.NodeImage.ClusterAddress;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Optional;
 import org.apache.kafka.common.Uuid;
@@ -98,13 +96,6 @@ public record KnownNodes(boolean founder, List<Known> nodes, @Nullable String co
 
   /** Replaces a data directory's file, durably. */
   public void write(Path directory) throws IOException {
-    Path file = directory.resolve(FILE);
-    Path temporary = directory.resolve(FILE + ".new");
-    Files.write(temporary, new JsonMapper().writeValueAsBytes(this));
-    try (FileChannel channel = FileChannel.open(temporary, StandardOpenOption.WRITE)) {
-      channel.force(true);
-    }
-    Files.move(
-        temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+    AtomicFileWriter.write(directory.resolve(FILE), new JsonMapper().writeValueAsBytes(this));
   }
 }

@@ -1,9 +1,9 @@
 package io.milena.journal;
 
+import io.milena.files.AtomicFileWriter;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 
 /** The durability of files: where tests count, delay and fail it. */
 interface Disk {
@@ -23,9 +23,7 @@ interface Disk {
 
         @Override
         public void forceDirectory(Path directory) throws IOException {
-          try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
-            channel.force(true);
-          }
+          AtomicFileWriter.syncDirectory(directory);
         }
       };
 }

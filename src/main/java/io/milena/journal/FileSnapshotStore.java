@@ -38,7 +38,7 @@ public final class FileSnapshotStore extends SnapshotStore {
   /** Called by Akka with the plugin's section of the configuration. */
   public FileSnapshotStore(Config config) {
     String directory = JournalDirectory.snapshots(config, context().system().settings().config());
-    files = new SnapshotFiles(Path.of(directory), Disk.REAL);
+    files = new SnapshotFiles(Path.of(directory));
   }
 
   @Override

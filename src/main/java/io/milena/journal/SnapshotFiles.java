@@ -1,14 +1,12 @@
 package io.milena.journal;
 
+import io.milena.files.AtomicFileWriter;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -34,11 +32,9 @@ final class SnapshotFiles {
   }
 
   private final Path directory;
-  private final Disk disk;
 
-  SnapshotFiles(Path directory, Disk disk) {
+  SnapshotFiles(Path directory) {
     this.directory = directory;
-    this.disk = disk;
   }
 
   /** Newest first. */
@@ -59,36 +55,21 @@ final class SnapshotFiles {
     }
   }
 
-  /**
-   * Durable on return. Replaces a snapshot of that name. An actor saves one at a time: they share
-   * the name of the file in the making, so that a crash leaves one behind at most.
-   */
+  /** Saves a snapshot durably, replacing one of the same name. An actor saves one at a time. */
   void save(Name name, byte[] data) throws IOException {
     Path home = home(name.persistenceId());
     if (!Files.isDirectory(home)) {
       Files.createDirectories(home);
-      disk.forceDirectory(directory);
+      AtomicFileWriter.syncDirectory(directory);
     }
-    Path temporary = home.resolve("new.tmp");
-    try {
-      try (FileChannel channel =
-          FileChannel.open(
-              temporary,
-              StandardOpenOption.CREATE,
-              StandardOpenOption.TRUNCATE_EXISTING,
-              StandardOpenOption.WRITE)) {
-        var bytes =
-            new ByteBuffer[] {ByteBuffer.allocate(4).putInt(0, crc(data)), ByteBuffer.wrap(data)};
-        while (bytes[0].hasRemaining() || bytes[1].hasRemaining()) {
-          channel.write(bytes);
-        }
-        disk.force(channel);
+    try (var leftovers = Files.newDirectoryStream(home, "*" + AtomicFileWriter.TEMPORARY_SUFFIX)) {
+      for (Path unfinished : leftovers) {
+        Files.delete(unfinished);
       }
-      Files.move(temporary, home.resolve(name.fileName()), StandardCopyOption.ATOMIC_MOVE);
-    } finally {
-      Files.deleteIfExists(temporary);
     }
-    disk.forceDirectory(home);
+    AtomicFileWriter.write(
+        home.resolve(name.fileName()),
+        ByteBuffer.allocate(4 + data.length).putInt(crc(data)).put(data).array());
   }
 
   byte[] load(Name name) throws IOException {

@@ -1,7 +1,7 @@
 package io.milena.log;
 
+import io.milena.files.AtomicFileWriter;
 import io.milena.log.segment.LeaderEpochHistory;
-import io.milena.log.segment.LogFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -62,7 +62,7 @@ public final class CheckpointFile {
     List<String> lines = new ArrayList<>(offsets.size());
     offsets.forEach((partition, offset) ->
         lines.add(partition.topic() + " " + partition.partition() + " " + offset));
-    LogFiles.replace(file, text(lines));
+    AtomicFileWriter.write(file, text(lines));
   }
 
   public static LeaderEpochHistory readEpochs(Path file) throws IOException {
@@ -82,9 +82,9 @@ public final class CheckpointFile {
     return new LeaderEpochHistory(entries);
   }
 
-  /** Writes leader epochs, to be forced later: see {@link LogFiles#replaceUnforced}. */
+  /** Writes leader epochs without syncing them. The next flush of the log syncs the file. */
   public static void writeEpochs(Path file, LeaderEpochHistory history) throws IOException {
-    LogFiles.replaceUnforced(
+    AtomicFileWriter.writeWithoutSync(
         file,
         text(
             history.entries().stream()

@@ -1,5 +1,6 @@
 package io.milena.log;
 
+import io.milena.files.AtomicFileWriter;
 import io.milena.log.compaction.CompactionPlanner;
 import io.milena.log.recovery.OpenState;
 import io.milena.log.segment.LogFailedException;
@@ -231,7 +232,7 @@ public final class LogDirectory implements AutoCloseable {
   /** Brings the names of all directories to disk. */
   public void force() {
     try {
-      LogFiles.forceDirectory(path);
+      AtomicFileWriter.syncDirectory(path);
     } catch (IOException e) {
       throw LogFailedException.of(path, "bringing the names in it to disk", e);
     }
@@ -411,7 +412,7 @@ public final class LogDirectory implements AutoCloseable {
     }
     try {
       if (Files.deleteIfExists(path.resolve(CLEAN_SHUTDOWN))) {
-        LogFiles.forceDirectory(path);
+        AtomicFileWriter.syncDirectory(path);
       }
     } catch (IOException e) {
       throw LogFailedException.of(path, "removing " + CLEAN_SHUTDOWN, e);
@@ -538,7 +539,7 @@ public final class LogDirectory implements AutoCloseable {
 
   private void replace(String name, String text) {
     try {
-      LogFiles.replace(path.resolve(name), text);
+      AtomicFileWriter.write(path.resolve(name), text);
     } catch (IOException e) {
       throw LogFailedException.of(path, "writing " + name, e);
     }

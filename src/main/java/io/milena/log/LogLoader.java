@@ -1,5 +1,6 @@
 package io.milena.log;
 
+import io.milena.files.AtomicFileWriter;
 import io.milena.log.batch.BatchHeader;
 import io.milena.log.batch.LogConfig;
 import io.milena.log.compaction.SegmentSwap;
@@ -116,7 +117,7 @@ public final class LogLoader {
   /** Files that waited for their deletion, and replacements that a crash cut short. */
   private void removeLeftovers(Set<String> files) throws IOException {
     for (String name : List.copyOf(files)) {
-      if (name.endsWith(LogFiles.DELETED) || name.endsWith(".tmp")) {
+      if (name.endsWith(LogFiles.DELETED) || name.endsWith(AtomicFileWriter.TEMPORARY_SUFFIX)) {
         Files.delete(directory.resolve(name));
         files.remove(name);
       }

@@ -1,6 +1,7 @@
 package io.milena.log;
 
 import io.milena.common.Clock;
+import io.milena.files.AtomicFileWriter;
 import io.milena.log.batch.AppendOutcome;
 import io.milena.log.compaction.CompactionPace;
 import io.milena.log.recovery.OpenState;
@@ -212,7 +213,7 @@ public final class LogMove {
 
   private static void rename(Path from, Path to) throws IOException {
     Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
-    LogFiles.forceDirectory(to.getParent());
+    AtomicFileWriter.syncDirectory(to.getParent());
   }
 
   /** Removes what has been copied; after the log has moved, does nothing. */

@@ -1,5 +1,6 @@
 package io.milena.log;
 
+import io.milena.files.AtomicFileWriter;
 import io.milena.log.batch.LogConfig;
 import io.milena.log.producer.ProducerReplay;
 import io.milena.log.producer.ProducerSnapshots;
@@ -126,7 +127,7 @@ final class LogState {
     try {
       LogFiles.force(directory.resolve(PartitionMetadataFile.NAME));
       LogFiles.force(directory.resolve(LogLoader.EPOCHS_FILE));
-      LogFiles.forceDirectory(directory);
+      AtomicFileWriter.syncDirectory(directory);
     } catch (IOException e) {
       throw ForceFailedException.of(directory, e);
     }

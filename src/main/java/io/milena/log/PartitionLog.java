@@ -1,6 +1,7 @@
 package io.milena.log;
 
 import io.milena.common.Clock;
+import io.milena.files.AtomicFileWriter;
 import io.milena.log.batch.AppendOrigin;
 import io.milena.log.batch.AppendOutcome;
 import io.milena.log.batch.BatchHeader;
@@ -628,7 +629,7 @@ public final class PartitionLog implements ReplicatedLog {
 
   private static void forceParent(LogState log) {
     try {
-      LogFiles.forceDirectory(log.directory.toAbsolutePath().getParent());
+      AtomicFileWriter.syncDirectory(log.directory.toAbsolutePath().getParent());
     } catch (IOException e) {
       throw LogFailedException.of(log.directory, "bringing its name to disk", e);
     }

@@ -1,11 +1,11 @@
 package io.milena.node;
 
+import io.milena.files.AtomicFileWriter;
 import io.milena.node.disks.StartingFile;
 import java.io.IOException;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 
 /**
  * The files by which a node's process is found in its data directory: {@code milena.pid}, which
@@ -43,13 +43,7 @@ final class OwnFiles {
     text.append("node.id=").append(node.nodeId()).append('\n');
     text.append("kafka=").append(node.kafkaAddresses().getFirst()).append('\n');
     node.httpAddress().ifPresent(http -> text.append("http=").append(http).append('\n'));
-    Path temporary = directory.resolve(READY + ".new");
-    Files.writeString(temporary, text);
-    Files.move(
-        temporary,
-        directory.resolve(READY),
-        StandardCopyOption.ATOMIC_MOVE,
-        StandardCopyOption.REPLACE_EXISTING);
+    AtomicFileWriter.writeWithoutSync(directory.resolve(READY), text.toString());
   }
 
   /** The process ends. Of a directory that was made for it in vain nothing is left. */

@@ -3,6 +3,7 @@ package io.milena.connect.worker;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.milena.connect.dryrun.Workplace;
+import io.milena.files.AtomicFileWriter;
 import io.milena.pipeline.Causes;
 import io.milena.pipeline.WorkerDirectory;
 import io.milena.pipeline.WorkerGroup;
@@ -12,7 +13,6 @@ import io.milena.pipeline.message.WorkerReport;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.channels.FileChannel;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
@@ -105,7 +105,7 @@ public final class WorkerMain {
     LOG.info("Worker {} of group {} is ready", worker.id(), group.name());
     String banner = banner(directory, address, pipelines);
     System.out.print(banner);
-    Files.writeString(directory.ready(), banner);
+    AtomicFileWriter.writeWithoutSync(directory.ready(), banner);
     connect.awaitStop();
   }
 

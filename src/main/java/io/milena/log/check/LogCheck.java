@@ -1,5 +1,6 @@
 package io.milena.log.check;
 
+import io.milena.files.AtomicFileWriter;
 import io.milena.log.CheckpointFile;
 import io.milena.log.LogDirectory;
 import io.milena.log.LogLoader;
@@ -163,7 +164,7 @@ public final class LogCheck {
       } else if (name.endsWith(LogFiles.DELETED)
           || name.endsWith(LogFiles.CLEANED)
           || name.endsWith(LogFiles.SWAP)
-          || name.endsWith(".tmp")) {
+          || name.endsWith(AtomicFileWriter.TEMPORARY_SUFFIX)) {
         note(name, "left over: the next start finishes or removes it");
       }
     }

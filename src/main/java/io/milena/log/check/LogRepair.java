@@ -1,5 +1,6 @@
 package io.milena.log.check;
 
+import io.milena.files.AtomicFileWriter;
 import io.milena.log.CheckpointFile;
 import io.milena.log.LogDirectory;
 import io.milena.log.LogLoader;
@@ -49,7 +50,7 @@ public final class LogRepair {
         repair.cut(found);
       }
       repair.removeSideFiles(found);
-      LogFiles.forceDirectory(found.directory());
+      AtomicFileWriter.syncDirectory(found.directory());
       return List.copyOf(repair.done);
     } catch (IOException e) {
       throw LogFailedException.of(found.directory(), "repairing it", e);

@@ -1,5 +1,6 @@
 package io.milena.log.compaction;
 
+import io.milena.files.AtomicFileWriter;
 import io.milena.log.batch.BatchLayout;
 import io.milena.log.segment.LogFiles;
 import java.io.IOException;
@@ -56,12 +57,12 @@ public final class SegmentSwap {
     for (String kind : KINDS) {
       if (kind.equals(LogFiles.LOG)) {
         // The indexes' new names must be on disk before the name that makes them count.
-        LogFiles.forceDirectory(directory);
+        AtomicFileWriter.syncDirectory(directory);
       }
       beforeEachStep.run();
       move(directory, baseOffset, kind + LogFiles.CLEANED, kind + LogFiles.SWAP);
     }
-    LogFiles.forceDirectory(directory);
+    AtomicFileWriter.syncDirectory(directory);
   }
 
   /** Gives the committed segment its final names. The old ones are out of the way by now. */
@@ -76,7 +77,7 @@ public final class SegmentSwap {
       throws IOException {
     for (String kind : KINDS) {
       if (kind.equals(LogFiles.LOG)) {
-        LogFiles.forceDirectory(directory);
+        AtomicFileWriter.syncDirectory(directory);
       }
       beforeEachStep.run();
       move(directory, baseOffset, kind + LogFiles.SWAP, kind);
@@ -86,7 +87,7 @@ public final class SegmentSwap {
     if (Files.exists(transactions) && Files.size(transactions) == 0) {
       Files.delete(transactions);
     }
-    LogFiles.forceDirectory(directory);
+    AtomicFileWriter.syncDirectory(directory);
   }
 
   /** Deletes what an unfinished compaction has left of a segment. */
@@ -129,7 +130,7 @@ public final class SegmentSwap {
         Files.delete(file);
       }
     }
-    LogFiles.forceDirectory(directory);
+    AtomicFileWriter.syncDirectory(directory);
     return committed;
   }
 

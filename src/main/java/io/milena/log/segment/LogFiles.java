@@ -4,12 +4,10 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileTime;
 import java.util.Arrays;
@@ -177,39 +175,6 @@ public final class LogFiles {
         : null;
   }
 
-  /**
-   * Replaces a small text file so that a crash leaves the old or the new text, whole and forced.
-   */
-  public static void replace(Path file, String text) throws IOException {
-    replace(file, text, true);
-    forceDirectory(file.toAbsolutePath().getParent());
-  }
-
-  /**
-   * The same for a file that is forced later ({@link #force}): until then a crash of the machine
-   * may leave it empty, one of the process the new text.
-   */
-  public static void replaceUnforced(Path file, String text) throws IOException {
-    replace(file, text, false);
-  }
-
-  private static void replace(Path file, String text, boolean force) throws IOException {
-    Path temporary = file.resolveSibling(file.getFileName() + ".tmp");
-    try (FileChannel channel =
-        FileChannel.open(
-            temporary,
-            StandardOpenOption.CREATE,
-            StandardOpenOption.WRITE,
-            StandardOpenOption.TRUNCATE_EXISTING)) {
-      writeFully(channel, ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8)));
-      if (force) {
-        channel.force(true);
-      }
-    }
-    Files.move(
-        temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-  }
-
   /** Has a file on disk, if there is one; the directory that names it is left to the caller. */
   public static void force(Path file) throws IOException {
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
@@ -250,18 +215,6 @@ public final class LogFiles {
         throw e.getCause();
       }
       // Somebody else deletes it too.
-    }
-  }
-
-  /** Forces the entries of a directory: names created, renamed and removed. */
-  public static void forceDirectory(@Nullable Path directory) throws IOException {
-    if (directory == null) {
-      return;
-    }
-    try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
-      channel.force(true);
-    } catch (NoSuchFileException e) {
-      // Deleted meanwhile: nothing left to force.
     }
   }
 

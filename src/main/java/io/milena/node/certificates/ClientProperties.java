@@ -1,6 +1,6 @@
 package io.milena.node.certificates;
 
-import io.milena.node.disks.WholeFile;
+import io.milena.files.AtomicFileWriter;
 import io.milena.node.settings.SecuredDefaults;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -72,7 +72,7 @@ public final class ClientProperties {
     if (Files.exists(file)) {
       return;
     }
-    WholeFile.writeForOwner(
+    AtomicFileWriter.writeSecret(
         file,
         """
         # Logs in as the administrator: keep it to yourself. bin/milena uses it by itself, Kafka's tools with --command-config.

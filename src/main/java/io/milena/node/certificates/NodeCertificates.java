@@ -4,7 +4,7 @@ import static io.milena.node.settings.SecuredDefaults.AUTHORITY;
 import static io.milena.node.settings.SecuredDefaults.NODE;
 
 import io.milena.cluster.ClusterInfo;
-import io.milena.node.disks.WholeFile;
+import io.milena.files.AtomicFileWriter;
 import io.milena.node.settings.SecuredDefaults;
 import io.milena.security.CertificateAuthority;
 import io.milena.security.CertificateAuthority.Identity;
@@ -112,9 +112,10 @@ public final class NodeCertificates {
     Files.createDirectories(directory);
     Files.deleteIfExists(file(NODE));
     Files.deleteIfExists(file(SecuredDefaults.LISTENER));
-    WholeFile.writeForAll(file(SecuredDefaults.TRUSTED), trusted);
-    WholeFile.writeForAll(file(AUTHORITY), Pem.of(List.of(authority.certificate())));
-    WholeFile.writeForOwner(file(AUTHORITY_KEY), Pem.of(authority.key())); // with it all are there
+    AtomicFileWriter.write(file(SecuredDefaults.TRUSTED), trusted);
+    AtomicFileWriter.write(file(AUTHORITY), Pem.of(List.of(authority.certificate())));
+    AtomicFileWriter.writeSecret(
+        file(AUTHORITY_KEY), Pem.of(authority.key())); // with it all are there
   }
 
   /** What another node needs to join. */
@@ -151,7 +152,7 @@ public final class NodeCertificates {
           hosts.isEmpty() ? hosts(certificates(isThere ? name : NODE).getFirst()) : hosts;
       if (!isThere || isReplaced(certificates(name).getFirst(), authority, wanted, isEarly, now)) {
         Identity issued = authority.issue(SUBJECT, wanted, now, LIFE);
-        WholeFile.writeForOwner(file(name), Pem.of(issued.key()) + Pem.of(issued.chain()));
+        AtomicFileWriter.writeSecret(file(name), Pem.of(issued.key()) + Pem.of(issued.chain()));
         made.add(name);
       }
     }
@@ -183,14 +184,14 @@ public final class NodeCertificates {
     List<X509Certificate> trusted = new ArrayList<>(certificates(SecuredDefaults.TRUSTED));
     trusted.remove(old.certificate());
     trusted.add(renewed.certificate());
-    WholeFile.writeForAll(file(SecuredDefaults.TRUSTED), Pem.of(trusted));
-    WholeFile.writeForAll(file(AUTHORITY), Pem.of(List.of(renewed.certificate())));
+    AtomicFileWriter.write(file(SecuredDefaults.TRUSTED), Pem.of(trusted));
+    AtomicFileWriter.write(file(AUTHORITY), Pem.of(List.of(renewed.certificate())));
     return renewed;
   }
 
   /** Remembers for what hosts a certificate of listeners must be. */
   void advertise(Set<String> hosts) throws IOException {
-    WholeFile.writeForAll(file(ADVERTISED), String.join("\n", hosts));
+    AtomicFileWriter.write(file(ADVERTISED), String.join("\n", hosts));
   }
 
   /**
@@ -211,14 +212,14 @@ public final class NodeCertificates {
 
   /** Has listeners show another certificate, whose owner renews it. */
   public void show(String key, String chain) throws IOException {
-    WholeFile.writeForOwner(file(SecuredDefaults.LISTENER), key.strip() + "\n" + chain);
+    AtomicFileWriter.writeSecret(file(SecuredDefaults.LISTENER), key.strip() + "\n" + chain);
   }
 
   /** Has clients on this machine trust other authorities at listeners, too. */
   public void trust(List<X509Certificate> authorities) throws IOException {
     Set<X509Certificate> trusted = new LinkedHashSet<>(certificates(SecuredDefaults.TRUSTED));
     trusted.addAll(authorities);
-    WholeFile.writeForAll(file(SecuredDefaults.TRUSTED), Pem.of(List.copyOf(trusted)));
+    AtomicFileWriter.write(file(SecuredDefaults.TRUSTED), Pem.of(List.copyOf(trusted)));
   }
 
   /** The certificates in one of the files. */

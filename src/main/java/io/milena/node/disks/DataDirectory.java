@@ -1,5 +1,6 @@
 package io.milena.node.disks;
 
+import io.milena.files.AtomicFileWriter;
 import io.milena.log.DirectoryInUseException;
 import io.milena.log.LogDirectory;
 import io.milena.log.segment.LogFailedException;
@@ -9,7 +10,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -341,7 +341,6 @@ public final class DataDirectory implements AutoCloseable {
   /** The node serves with its log directories: the next start expects them to be named again. */
   void rememberLogDirectories() {
     Path file = root.resolve(LOG_DIRS);
-    Path temporary = root.resolve(LOG_DIRS + ".new");
     Path home = root.toAbsolutePath().normalize();
     List<String> lines =
         logPaths.stream()
@@ -351,9 +350,7 @@ public final class DataDirectory implements AutoCloseable {
       if (Files.exists(file) && Files.readAllLines(file).equals(lines)) {
         return;
       }
-      Files.write(temporary, lines);
-      Files.move(
-          temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+      AtomicFileWriter.write(file, String.join("\n", lines) + "\n");
     } catch (IOException failure) {
       LOG.warn("{} cannot be written, the next start tries it again: {}", file, failure.toString());
     }

@@ -1,5 +1,6 @@
 package io.milena.node.disks;
 
+import io.milena.files.AtomicFileWriter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,7 +18,7 @@ final class PrivateDirectory {
 
   /** Makes one, and those above it, where there is none. */
   static void create(Path directory) throws IOException {
-    Files.createDirectories(directory, WholeFile.attributes(directory, PERMISSIONS));
+    Files.createDirectories(directory, AtomicFileWriter.permissions(directory, PERMISSIONS));
   }
 
   /** Makes one of a directory that others may get into. */

@@ -1,9 +1,9 @@
 package io.milena.node.disks;
 
+import io.milena.files.AtomicFileWriter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -55,17 +55,14 @@ public final class StartingFile {
       return;
     }
     Path file = directory.resolve(NAME);
-    Path temporary = directory.resolve(NAME + ".new");
     try {
-      Files.writeString(
-          temporary,
+      AtomicFileWriter.writeWithoutSync(
+          file,
           "pid=%d\nawaits=%s\ndoing=%s\n"
               .formatted(
                   ProcessHandle.current().pid(),
                   awaits == Awaits.ITSELF ? "itself" : "others",
                   doing.replace('\n', ' ')));
-      Files.move(
-          temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
     } catch (IOException failure) {
       LOG.debug("{} cannot be written: {}", file, failure.toString());
     }

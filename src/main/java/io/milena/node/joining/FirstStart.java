@@ -1,6 +1,7 @@
 package io.milena.node.joining;
 
 import com.typesafe.config.ConfigUtil;
+import io.milena.files.AtomicFileWriter;
 import io.milena.node.disks.DataDirectory;
 import io.milena.node.settings.ClusterSettings;
 import io.milena.node.settings.HostPort;
@@ -102,7 +103,7 @@ public final class FirstStart {
     settings.forEach((name, value) ->
         text.append(name).append(" = ").append(ConfigUtil.quoteString(value)).append('\n'));
     try {
-      Files.writeString(file, text);
+      AtomicFileWriter.write(file, text.toString());
     } catch (IOException failure) {
       LOG.warn(
           "{} cannot be written ({}): the next start must name this node's addresses again",

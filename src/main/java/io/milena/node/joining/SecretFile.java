@@ -1,6 +1,6 @@
 package io.milena.node.joining;
 
-import io.milena.node.disks.WholeFile;
+import io.milena.files.AtomicFileWriter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,6 +21,6 @@ final class SecretFile {
 
   /** Replaces it, durably. */
   static void write(Path directory, String secret) throws IOException {
-    WholeFile.writeForOwner(directory.resolve(NAME), secret);
+    AtomicFileWriter.writeSecret(directory.resolve(NAME), secret);
   }
 }

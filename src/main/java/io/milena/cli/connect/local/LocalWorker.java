@@ -1,6 +1,6 @@
 package io.milena.cli.connect.local;
 
-import io.milena.node.disks.WholeFile;
+import io.milena.files.AtomicFileWriter;
 import io.milena.pipeline.WorkerDirectory;
 import java.io.IOException;
 import java.io.StringWriter;
@@ -56,6 +56,6 @@ final class LocalWorker {
         PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
     StringWriter text = new StringWriter();
     Utils.mkProperties(settings).store(text, comment);
-    WholeFile.writeForOwner(file, text.toString());
+    AtomicFileWriter.writeSecret(file, text.toString());
   }
 }
