@@ -50,7 +50,7 @@ class KillDuringCompactionIT {
 
   @Test
   void newestValueOfEveryKeySurvives() throws Exception {
-    long seed = System.nanoTime();
+    long seed = Seeds.single();
     Random random = new Random(seed);
     Map<String, String> model = new HashMap<>();
     // Slow, so that one write is mostly enough to meet a compaction at work.

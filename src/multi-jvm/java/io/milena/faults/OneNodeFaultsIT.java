@@ -10,6 +10,7 @@ import io.milena.AcknowledgedRecords;
 import io.milena.AcknowledgedRecords.Pace;
 import io.milena.BrokenPromise;
 import io.milena.NodeProcess;
+import io.milena.Seeds;
 import io.milena.SeenRecords;
 import io.milena.SmallDisk;
 import io.milena.faults.FaultCluster.Disks;
@@ -79,7 +80,7 @@ class OneNodeFaultsIT {
   @Tag(WHOLE_LIST)
   @Test
   void killedAtAnyMoment() throws Exception {
-    long seed = System.nanoTime();
+    long seed = Seeds.single();
     Random random = new Random(seed);
     FaultCluster cluster = CLUSTER.cluster();
     String name = "one node: kill -9, %d times, also at start".formatted(KILLS);

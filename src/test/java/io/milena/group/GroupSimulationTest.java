@@ -3,6 +3,7 @@ package io.milena.group;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.BrokenPromise;
+import io.milena.Seeds;
 import io.milena.coordinator.CoordinatorRecord;
 import io.milena.coordinator.Effects;
 import io.milena.coordinator.Moment;
@@ -38,7 +39,6 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 class GroupSimulationTest {
 
-  private static final int SEEDS = Integer.getInteger("milena.simulation.seeds", 60);
   private static final int PARTITIONS = 6;
   private static final int MEMBERS = 5;
   private static final long FAULTS_UNTIL_MS = 300_000;
@@ -46,11 +46,7 @@ class GroupSimulationTest {
   private static final int REQUEST_TIMEOUT_MS = 40_000;
 
   static List<Long> seeds() {
-    List<Long> seeds = new ArrayList<>();
-    for (long seed = 0; seed < SEEDS; seed++) {
-      seeds.add(Long.getLong("milena.seed", seed));
-    }
-    return Long.getLong("milena.seed") == null ? seeds : seeds.subList(0, 1);
+    return Seeds.range(60);
   }
 
   @ParameterizedTest

@@ -2,6 +2,7 @@ package io.milena.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.Seeds;
 import io.milena.common.Clock;
 import io.milena.log.batch.AppendOrigin;
 import io.milena.log.batch.AppendOutcome;
@@ -79,7 +80,7 @@ class PartitionLogRecoveryTest {
   /** Wherever it is, and whatever of the log was flushed, and whether or not it was closed. */
   @Test
   void aFlippedBitCostsItsBatchAtMost() throws Exception {
-    long seed = System.nanoTime();
+    long seed = Seeds.single();
     Random random = new Random(seed);
     long end = log.logEndOffset();
     log.flush(end);

@@ -2,6 +2,7 @@ package io.milena.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.Seeds;
 import io.milena.wire.WireClient;
 import java.io.EOFException;
 import java.io.IOException;
@@ -70,7 +71,7 @@ class NodeFuzzTest {
 
   @TempDir Path data;
 
-  private final long seed = Long.getLong("milena.seed", System.nanoTime());
+  private final long seed = Seeds.single();
   private final Random random = new Random(seed);
   private TestNode node;
   private int port;

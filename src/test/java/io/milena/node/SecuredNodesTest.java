@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.milena.ClientAccess;
+import io.milena.Seeds;
 import io.milena.node.settings.HostPort;
 import io.milena.node.settings.SecuredDefaults;
 import io.milena.node.settings.StartupException;
@@ -279,7 +280,7 @@ class SecuredNodesTest {
     byte[] byHttp =
         "GET /topics HTTP/1.1\r\nHost: localhost\r\nAuthorization: Basic YWRtaW46eA==\r\nConnection: close\r\n\r\n"
             .getBytes(UTF_8);
-    long seed = Long.getLong("milena.seed", System.nanoTime());
+    long seed = Seeds.single();
     TlsFuzzer fuzzer = new TlsFuzzer(TlsContext.ofClient(access.settings()), seed);
 
     for (int round = 0; round < Integer.getInteger("milena.fuzz.rounds", 30); round++) {

@@ -3,6 +3,7 @@ package io.milena.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.BrokenPromise;
+import io.milena.Seeds;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
@@ -14,13 +15,11 @@ import org.junit.jupiter.params.provider.EnumSource;
 /**
  * The replication of a topic under every fault there is, checked after every step.
  *
- * <p>{@code -Dmilena.simulation.seeds=1000000} runs that many seeds, {@code
- * -Dmilena.simulation.first=N} says from which on, {@code -Dmilena.simulation.seed=N} replays one.
+ * <p>{@link Seeds} describes how to run more seeds and how to replay one.
  */
 class ReplicationSimulationTest {
 
-  private static final long SEEDS = Long.getLong("milena.simulation.seeds", 3_000);
-  private static final long FIRST = Long.getLong("milena.simulation.first", 1);
+  private static final List<Long> SEEDS = Seeds.range(3_000);
 
   private static final int REPLAYED_SEEDS = 200;
 
@@ -29,16 +28,13 @@ class ReplicationSimulationTest {
 
   @Test
   void everySeedKeepsItsPromisesAndHeals() {
-    Long only = Long.getLong("milena.simulation.seed");
-    long first = only == null ? FIRST : only;
-    long last = only == null ? FIRST + SEEDS - 1 : only;
     SimulatedReplication.Happened happened = SimulatedReplication.Happened.NOTHING;
-    for (long seed = first; seed <= last; seed++) {
+    for (long seed : SEEDS) {
       happened = happened.plus(simulate(seed, ReplicationFault.NONE));
     }
-    if (only == null) {
+    if (!Seeds.isReplay()) {
       // Guards against a simulation so hostile, or so tame, that nothing happens in it.
-      long seeds = last - first + 1;
+      long seeds = SEEDS.size();
       assertThat(happened.acknowledged()).as("%s", happened).isGreaterThan(10 * seeds);
       assertThat(happened.leaderEpochs()).as("%s", happened).isGreaterThan(2 * seeds);
       assertThat(happened.isrChanges()).as("%s", happened).isGreaterThan(4 * seeds);
@@ -98,7 +94,7 @@ class ReplicationSimulationTest {
       replication.run();
     } catch (AssertionError failure) {
       throw new BrokenPromise(
-          "Replay with -Dmilena.simulation.seed=" + seed + ": " + failure.getMessage(), failure);
+          "Replay with -Dmilena.seed=" + seed + ": " + failure.getMessage(), failure);
     }
     return replication.happened();
   }

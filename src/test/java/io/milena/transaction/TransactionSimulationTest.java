@@ -3,33 +3,36 @@ package io.milena.transaction;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
+import io.milena.Seeds;
 import io.milena.transaction.TransactionSimulation.Bug;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Plays a transactional id, its partitions and several producers that all want to be its only one,
- * in virtual time: {@link TransactionSimulation}. {@code -Dmilena.simulation.seeds=N} plays more,
- * {@code -Dmilena.simulation.seed=N} replays one.
+ * in virtual time: {@link TransactionSimulation}. {@link Seeds} describes how to run more seeds and
+ * how to replay one.
  */
 class TransactionSimulationTest {
 
-  private static final int SEEDS = Integer.getInteger("milena.simulation.seeds", 400);
+  private static final List<Long> SEEDS = Seeds.range(400);
 
   @Test
   void everyTransactionIsThereAsAWholeOrNotAtAll() {
-    Long only = Long.getLong("milena.simulation.seed");
     int committed = 0;
     int aborted = 0;
-    for (long seed = only == null ? 0 : only; seed < (only == null ? SEEDS : only + 1); seed++) {
+    for (long seed : SEEDS) {
       TransactionSimulation simulation = new TransactionSimulation(seed, Bug.NONE);
       assertThatCode(simulation::run).as("seed %d", seed).doesNotThrowAnyException();
       committed += simulation.committed();
       aborted += simulation.aborted();
     }
-    assertThat(committed).as("commits").isGreaterThan(only == null ? SEEDS : -1);
-    assertThat(aborted).as("aborts").isGreaterThan(only == null ? SEEDS / 2 : -1);
+    if (!Seeds.isReplay()) {
+      assertThat(committed).as("commits").isGreaterThan(SEEDS.size());
+      assertThat(aborted).as("aborts").isGreaterThan(SEEDS.size() / 2);
+    }
   }
 
   @ParameterizedTest

@@ -2,6 +2,7 @@ package io.milena.wire;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.Seeds;
 import io.milena.common.Clock;
 import java.net.SocketException;
 import java.nio.ByteBuffer;
@@ -25,7 +26,7 @@ class FrameFuzzTest {
 
   @Test
   void noSequenceOfBytesDisturbsOtherConnections() throws Exception {
-    long seed = Long.getLong("milena.seed", System.nanoTime());
+    long seed = Seeds.single();
     Random random = new Random(seed);
     ScriptedHandler metadata =
         ScriptedHandler.answering(ApiKeys.METADATA, (_, _) -> new MetadataResponseData());

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.milena.Seeds;
 import io.milena.common.Clock;
 import io.milena.wire.handler.ConnectionContext;
 import io.milena.wire.handler.PrivateAnswer;
@@ -276,7 +277,7 @@ class SaslListenerTest {
   /** Whole requests, parts of them and noise, in any order: nothing reaches a handler. */
   @Test
   void nothingThatComesBeforeALoginIsServed() throws Exception {
-    long seed = Long.getLong("milena.seed", System.nanoTime());
+    long seed = Seeds.single();
     Random random = new Random(seed);
     byte[][] frames = {
       handshake(0),

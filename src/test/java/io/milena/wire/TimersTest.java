@@ -2,6 +2,7 @@ package io.milena.wire;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.Seeds;
 import io.milena.wire.handler.ConnectionContext.TimerTask;
 import java.util.ArrayList;
 import java.util.List;
@@ -13,7 +14,7 @@ class TimersTest {
 
   @Test
   void timersRunInTheOrderOfTheirDeadlinesUnlessCancelled() {
-    long seed = Long.getLong("milena.seed", System.nanoTime());
+    long seed = Seeds.single();
     Random random = new Random(seed);
     Timers timers = new Timers();
     TreeMap<Long, TimerTask> model = new TreeMap<>();

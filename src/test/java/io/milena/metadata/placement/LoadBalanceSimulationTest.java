@@ -2,6 +2,7 @@ package io.milena.metadata.placement;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.Seeds;
 import io.milena.metadata.MetadataFixture;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataReply;
@@ -25,12 +26,11 @@ import org.junit.jupiter.api.Test;
 /**
  * The planner over the rules of the metadata group, each run from one seed: loads that drift, nodes
  * that die and come back, partitions that are reassigned, planners that begin anew, decisions that
- * arrive late; then all is well and the loads are constant. {@code -Dmilena.simulation.seeds=N}
- * runs more.
+ * arrive late; then all is well and the loads are constant. {@code -Dmilena.seeds=N} runs more.
  */
 class LoadBalanceSimulationTest {
 
-  private static final int SEEDS = Integer.getInteger("milena.simulation.seeds", 60);
+  private static final List<Long> SEEDS = Seeds.range(60);
   private static final int STORMY_LOOKS = 250;
   private static final int CALM_LOOKS = 800;
 
@@ -41,7 +41,7 @@ class LoadBalanceSimulationTest {
   void leadersFollowTheLoadAndComeToRest() {
     int moves = 0;
     int accepted = 0;
-    for (long seed = 0; seed < SEEDS; seed++) {
+    for (long seed : SEEDS) {
       Run run = new Run(seed);
       try {
         run.storm();
@@ -52,9 +52,11 @@ class LoadBalanceSimulationTest {
       moves += run.decided;
       accepted += run.accepted;
     }
-    // That it happens at all, and that most of it is of use.
-    assertThat(accepted).isGreaterThan(SEEDS);
-    assertThat(accepted * 2).isGreaterThan(moves);
+    if (!Seeds.isReplay()) {
+      // Leaders must move at all, and most moves must be useful.
+      assertThat(accepted).isGreaterThan(SEEDS.size());
+      assertThat(accepted * 2).isGreaterThan(moves);
+    }
   }
 
   @Test

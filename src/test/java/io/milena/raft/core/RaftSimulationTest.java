@@ -3,6 +3,8 @@ package io.milena.raft.core;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.BrokenPromise;
+import io.milena.Seeds;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -10,28 +12,23 @@ import org.junit.jupiter.params.provider.EnumSource;
 /**
  * Groups of one to five servers under every fault there is, checked after every step.
  *
- * <p>{@code -Dmilena.simulation.seeds=1000000} runs that many seeds, {@code
- * -Dmilena.simulation.first=N} says from which on, {@code -Dmilena.simulation.seed=N} replays one.
+ * <p>{@link Seeds} describes how to run more seeds and how to replay one.
  */
 class RaftSimulationTest {
-  private static final long SEEDS = Long.getLong("milena.simulation.seeds", 6_000);
-  private static final long FIRST = Long.getLong("milena.simulation.first", 1);
+  private static final List<Long> SEEDS = Seeds.range(6_000);
 
   /** How many seeds a planted bug may live through; each is found within a few dozen. */
   private static final int SEEDS_PER_BUG = 2_000;
 
   @Test
   void everySeedKeepsItsPromisesAndHeals() {
-    Long only = Long.getLong("milena.simulation.seed");
-    long first = only == null ? FIRST : only;
-    long last = only == null ? FIRST + SEEDS - 1 : only;
     var happened = SimulatedCluster.Happened.NOTHING;
-    for (long seed = first; seed <= last; seed++) {
+    for (long seed : SEEDS) {
       happened = happened.plus(simulate(seed, ShellFault.NONE));
     }
-    if (only == null) {
+    if (!Seeds.isReplay()) {
       // Guards against a simulation so hostile, or so tame, that nothing happens in it.
-      long seeds = last - first + 1;
+      long seeds = SEEDS.size();
       assertThat(happened.commits()).as("%s", happened).isGreaterThan(20 * seeds);
       assertThat(happened.leaders()).as("%s", happened).isGreaterThan(2 * seeds);
       assertThat(happened.membershipChanges()).as("%s", happened).isGreaterThan(seeds / 2);
@@ -60,7 +57,7 @@ class RaftSimulationTest {
       cluster.run();
     } catch (AssertionError failure) {
       throw new BrokenPromise(
-          "Replay with -Dmilena.simulation.seed=" + seed + ": " + failure.getMessage(), failure);
+          "Replay with -Dmilena.seed=" + seed + ": " + failure.getMessage(), failure);
     }
     return cluster.happened();
   }

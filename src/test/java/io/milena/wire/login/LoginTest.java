@@ -2,6 +2,7 @@ package io.milena.wire.login;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.Seeds;
 import io.milena.wire.handler.PrivateApi;
 import java.util.List;
 import java.util.Map;
@@ -144,7 +145,7 @@ class LoginTest {
   /** Whatever comes in whatever order: nothing else is served before a mechanism is satisfied. */
   @Test
   void nothingIsServedBeforeALogin() {
-    long seed = Long.getLong("milena.seed", System.nanoTime());
+    long seed = Seeds.single();
     Random random = new Random(seed);
     for (int round = 0; round < 20_000; round++) {
       Login fuzzed = new Login(RULES);

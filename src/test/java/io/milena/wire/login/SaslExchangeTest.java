@@ -3,6 +3,7 @@ package io.milena.wire.login;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.Seeds;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Random;
@@ -157,7 +158,7 @@ class SaslExchangeTest {
   /** Tokens that no client sends are refused, whatever their parsers make of them. */
   @Test
   void oddTokensAreRefused() {
-    long seed = Long.getLong("milena.seed", System.nanoTime());
+    long seed = Seeds.single();
     Random random = new Random(seed);
     String[] parts = {
       "n,,", "n=", "r=", ",", "=", "a", "\0", "\1", "auth=Bearer ", "p=", "c=biws", "é"
