@@ -113,7 +113,7 @@ public final class SchemaOptions {
                 chosen),
             null);
     try {
-      Codec whole = RegistryClient.codec(found);
+      Codec whole = RegistryClient.codec(found).readable();
       Codec codec = chosen == null ? whole : whole.message(chosen);
       return json -> encode(found.id(), codec, json, isKey ? "key" : "value");
     } catch (InvalidPayloadException wrong) {

@@ -8,17 +8,20 @@ import java.io.UncheckedIOException;
 import java.io.Writer;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.IdentityHashMap;
 import java.util.List;
 import org.apache.avro.AvroRuntimeException;
 import org.apache.avro.Schema;
 import org.apache.avro.io.BinaryDecoder;
 import org.apache.avro.io.DecoderFactory;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Writes what Avro's decoder reads in Avro's JSON encoding. The library's own reader would build
- * objects first, as many and as deep as the payload claims.
+ * Converts Avro's binary encoding to its JSON encoding, or to {@linkplain Codec#readable readable}
+ * JSON. The library's own reader would build objects first, as many and as deep as the payload
+ * claims.
  */
-final class AvroToJson {
+final class AvroToJson implements AvroLogicalType.Input {
 
   private static final JsonFactory JSON = new JsonFactory();
 
@@ -28,16 +31,19 @@ final class AvroToJson {
   private final BinaryDecoder in;
   private final JsonGenerator out;
   private final Budget budget;
+  private final boolean isReadable;
+  private final IdentityHashMap<Schema, Boolean> unambiguousUnions = new IdentityHashMap<>(0);
 
-  private AvroToJson(byte[] payload, JsonGenerator out) {
+  private AvroToJson(byte[] payload, JsonGenerator out, boolean isReadable) {
+    this.isReadable = isReadable;
     this.in = DecoderFactory.get().binaryDecoder(payload, null);
     this.out = out;
     this.budget = new Budget(payload.length);
   }
 
-  static void convert(Schema schema, byte[] payload, Writer json) {
+  static void convert(Schema schema, byte[] payload, Writer json, boolean isReadable) {
     try (JsonGenerator out = JSON.createGenerator(json)) {
-      new AvroToJson(payload, out).whole(schema);
+      new AvroToJson(payload, out, isReadable).whole(schema);
     } catch (IOException impossible) {
       throw new UncheckedIOException(impossible);
     }
@@ -45,7 +51,10 @@ final class AvroToJson {
 
   private void whole(Schema schema) {
     try {
-      if (schema.getType() == Schema.Type.BYTES) {
+      if (logicalType(schema) instanceof AvroLogicalType.Decimal decimal
+          && schema.getType() == Schema.Type.BYTES) {
+        AvroLogicalType.Decimal.print(readFixed(in.remainingBytes()), decimal.scale(), out, budget);
+      } else if (schema.getType() == Schema.Type.BYTES) {
         // Confluent's serializers write these without their length.
         bytes(in.remainingBytes());
       } else {
@@ -67,6 +76,11 @@ final class AvroToJson {
 
   private void value(Schema schema) throws IOException {
     budget.spend(Budget.VALUE);
+    AvroLogicalType logical = logicalType(schema);
+    if (logical != null) {
+      logical.read(schema, this, out, budget);
+      return;
+    }
     switch (schema.getType()) {
       case NULL -> out.writeNull();
       case BOOLEAN -> out.writeBoolean(truth());
@@ -78,16 +92,22 @@ final class AvroToJson {
       case BYTES -> bytes(in.readLong());
       case FIXED -> bytes(schema.getFixedSize());
       case ENUM -> out.writeString(paid(chosen(schema.getEnumSymbols(), in.readEnum())));
-      case UNION -> branch(chosen(schema.getTypes(), in.readIndex()));
+      case UNION -> branch(schema, chosen(schema.getTypes(), in.readIndex()));
       case RECORD -> record(schema);
       case ARRAY -> array(schema.getElementType());
       case MAP -> map(schema.getValueType());
     }
   }
 
-  private void branch(Schema branch) throws IOException {
+  private @Nullable AvroLogicalType logicalType(Schema schema) {
+    return isReadable ? AvroLogicalType.of(schema) : null;
+  }
+
+  private void branch(Schema union, Schema branch) throws IOException {
     if (branch.getType() == Schema.Type.NULL) {
       out.writeNull();
+    } else if (isReadable && unambiguousUnions.computeIfAbsent(union, AvroCodec::isUnambiguous)) {
+      value(branch);
     } else {
       out.writeStartObject();
       field(branch.getFullName(), branch);
@@ -136,20 +156,26 @@ final class AvroToJson {
   }
 
   private boolean truth() throws IOException {
-    return chosen(List.of(false, true), take(1)[0]);
+    return chosen(List.of(false, true), readFixed(1)[0]);
   }
 
   private String text() throws IOException {
-    return JsonCodec.text(ByteBuffer.wrap(take(in.readLong())));
+    return JsonCodec.text(ByteBuffer.wrap(readFixed(in.readLong())));
   }
 
   private void bytes(long count) throws IOException {
-    byte[] bytes = take(count);
+    byte[] bytes = readFixed(count);
     budget.spend(count * ESCAPED);
     out.writeString(new String(bytes, StandardCharsets.ISO_8859_1));
   }
 
-  private byte[] take(long count) throws IOException {
+  @Override
+  public long readLong() throws IOException {
+    return in.readLong();
+  }
+
+  @Override
+  public byte[] readFixed(long count) throws IOException {
     if (count < 0 || count > in.remainingBytes()) {
       throw new InvalidPayloadException(
           "it claims %d bytes where %d are left".formatted(count, in.remainingBytes()));

@@ -22,7 +22,7 @@ public sealed interface Codec permits AvroCodec, JsonCodec, ProtobufCodec {
   static Codec of(ParsedSchema schema, Clock clock) {
     try {
       return switch (schema) {
-        case AvroSchema avro -> new AvroCodec(avro.schema());
+        case AvroSchema avro -> new AvroCodec(avro.schema(), false);
         case JsonSchema json ->
             new JsonCodec(json.root().path("title").asText(), new JsonValidator(json), clock);
         case ProtobufSchema protobuf -> ProtobufCodec.of(protobuf.descriptor());
@@ -45,6 +45,14 @@ public sealed interface Codec permits AvroCodec, JsonCodec, ProtobufCodec {
 
   /** The payload that JSON stands for. */
   byte[] fromJson(String json);
+
+  /**
+   * Returns the codec whose JSON is meant for people. For Avro, logical types are numbers, dates,
+   * times and UUIDs, and a union has no wrapper unless its value would be ambiguous without one.
+   */
+  default Codec readable() {
+    return this;
+  }
 
   /** Returns if a payload goes with the schema. */
   void validate(byte[] payload);

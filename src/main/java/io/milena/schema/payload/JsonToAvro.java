@@ -12,11 +12,13 @@ import org.apache.avro.Schema;
 import org.apache.avro.io.BinaryEncoder;
 import org.apache.avro.io.EncoderFactory;
 import org.apache.avro.util.internal.Accessor;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Hands JSON to Avro's encoder. Beside Avro's JSON encoding it takes what people write, which the
  * library's decoder does not: unions without the name of the branch, and records without the fields
- * that have defaults.
+ * that have defaults. In {@linkplain Codec#readable readable} JSON, logical types are converted
+ * too.
  */
 final class JsonToAvro {
 
@@ -24,15 +26,28 @@ final class JsonToAvro {
   private final BinaryEncoder out = EncoderFactory.get().directBinaryEncoder(bytes, null);
   private final Budget budget;
 
-  private JsonToAvro(Budget budget) {
+  private final boolean isReadable;
+
+  private JsonToAvro(Budget budget, boolean isReadable) {
     this.budget = budget;
+    this.isReadable = isReadable;
   }
 
-  static byte[] convert(Schema schema, JsonNode value, Budget budget) {
-    // Confluent's serializers write these without their length.
-    return schema.getType() == Schema.Type.BYTES && fits(schema, value)
+  static byte[] convert(Schema schema, JsonNode value, Budget budget, boolean isReadable) {
+    // Confluent's serializers write top-level bytes without their length.
+    boolean isBare = schema.getType() == Schema.Type.BYTES;
+    if (isBare
+        && isReadable
+        && AvroLogicalType.of(schema) instanceof AvroLogicalType.Decimal decimal) {
+      try {
+        return decimal.unscaled(value);
+      } catch (IllegalArgumentException expected) {
+        throw unfit(value, "$", String.valueOf(expected.getMessage()));
+      }
+    }
+    return isBare && fits(schema, value)
         ? value.asText().getBytes(StandardCharsets.ISO_8859_1)
-        : new JsonToAvro(budget).whole(schema, value, "$");
+        : new JsonToAvro(budget, isReadable && !isBare).whole(schema, value, "$");
   }
 
   private byte[] whole(Schema schema, JsonNode value, String place) {
@@ -51,7 +66,12 @@ final class JsonToAvro {
       case BOOLEAN -> value.isBoolean();
       case INT -> value.canConvertToExactIntegral() && value.canConvertToInt();
       case LONG -> value.canConvertToExactIntegral() && value.canConvertToLong();
-      case FLOAT, DOUBLE -> value.isNumber() || JsonCodec.NOT_FINITE.contains(value.asText());
+      case FLOAT ->
+          (value.isNumber() && Float.isFinite(value.floatValue()))
+              || JsonCodec.NOT_FINITE.contains(value.asText());
+      case DOUBLE ->
+          (value.isNumber() && Double.isFinite(value.doubleValue()))
+              || JsonCodec.NOT_FINITE.contains(value.asText());
       case STRING -> value.isTextual();
       case BYTES -> isBytes(value);
       case FIXED -> value.asText().length() == schema.getFixedSize() && isBytes(value);
@@ -69,6 +89,17 @@ final class JsonToAvro {
   private void write(Schema schema, JsonNode value, String place) throws IOException {
     budget.spend(
         (long) Budget.VALUE + place.length() + (value.isTextual() ? value.asText().length() : 0));
+    AvroLogicalType logical = logicalType(schema);
+    if (logical != null) {
+      try {
+        int before = bytes.size();
+        logical.write(schema, value, out);
+        budget.spend((long) bytes.size() - before);
+        return;
+      } catch (IllegalArgumentException expected) {
+        throw unfit(value, place, String.valueOf(expected.getMessage()));
+      }
+    }
     if (!fits(schema, value)) {
       throw unfit(value, place, schema.getFullName());
     }
@@ -85,6 +116,10 @@ final class JsonToAvro {
       case UNION -> union(schema, value, place);
       case RECORD, ARRAY, MAP -> nested(schema, value, place);
     }
+  }
+
+  private @Nullable AvroLogicalType logicalType(Schema schema) {
+    return isReadable ? AvroLogicalType.of(schema) : null;
   }
 
   private void nested(Schema schema, JsonNode value, String place) throws IOException {
@@ -132,28 +167,31 @@ final class JsonToAvro {
         throw new InvalidPayloadException(
             "%s.%s is missing, and has no default".formatted(place, each.name()));
       }
-      write(each.schema(), given, place + "." + each.name());
+      String field = place + "." + each.name();
+      if (isReadable && !value.has(each.name())) {
+        // A schema's defaults are always in Avro's encoding.
+        out.writeFixed(new JsonToAvro(budget, false).whole(each.schema(), given, field));
+      } else {
+        write(each.schema(), given, field);
+      }
     }
   }
 
-  /** The branch that is named, or else the first that takes the value. */
+  /** Writes the branch that a wrapper names, or else the first branch that accepts the value. */
   private void union(Schema schema, JsonNode value, String place) throws IOException {
     List<Schema> branches = schema.getTypes();
     Integer named =
         value.isObject() && value.size() == 1
             ? schema.getIndexNamed(value.fieldNames().next())
             : null;
-    if (named != null) {
-      out.writeIndex(named);
-      write(branches.get(named), value.elements().next(), place);
-      return;
-    }
     InvalidPayloadException refusal = null;
     budget.spend(branches.size());
-    for (int i = 0; i < branches.size() && !budget.isSpent(); i++) {
+    // Where readable JSON has no wrapper, {"map": 1} is first of all a map with that key.
+    boolean mayBeUnwrapped = named == null || (isReadable && AvroCodec.isUnambiguous(schema));
+    for (int i = 0; mayBeUnwrapped && i < branches.size() && !budget.isSpent(); i++) {
       try {
-        if (fits(branches.get(i), value)) {
-          byte[] written = new JsonToAvro(budget).whole(branches.get(i), value, place);
+        if (logicalType(branches.get(i)) != null || fits(branches.get(i), value)) {
+          byte[] written = new JsonToAvro(budget, isReadable).whole(branches.get(i), value, place);
           out.writeIndex(i);
           out.writeFixed(written);
           return;
@@ -162,12 +200,16 @@ final class JsonToAvro {
         refusal = wrong;
       }
     }
-    throw refusal != null
-        ? refusal
-        : unfit(
-            value,
-            place,
-            branches.stream().map(Schema::getFullName).collect(Collectors.joining(" or ")));
+    if (named == null) {
+      throw refusal != null
+          ? refusal
+          : unfit(
+              value,
+              place,
+              branches.stream().map(Schema::getFullName).collect(Collectors.joining(" or ")));
+    }
+    out.writeIndex(named);
+    write(branches.get(named), value.elements().next(), place);
   }
 
   private static InvalidPayloadException unfit(JsonNode value, String place, String type) {
