@@ -1,5 +1,7 @@
 package io.milena.log;
 
+import static java.util.Objects.requireNonNull;
+
 import io.milena.files.AtomicFileWriter;
 import io.milena.log.compaction.CompactionPlanner;
 import io.milena.log.recovery.OpenState;
@@ -45,7 +47,7 @@ import org.jspecify.annotations.Nullable;
  *   topic-0/ ...                       the logs
  *   topic-0.<id>-delete/               a log that was deleted, or has moved away
  *   topic-0.<id>-future/               a log that is being moved here
- *   topic-0.<id>-stray/                an outdated copy, left to the operator
+ *   topic-0.<id>-stray/                a quarantined log, left to the operator
  * </pre>
  *
  * <p>Checkpoints are replaced as a whole and forced: a crash leaves the old or the new one. One
@@ -57,10 +59,10 @@ public final class LogDirectory implements AutoCloseable {
   private static final String LOG_START_OFFSETS = "log-start-offset-checkpoint";
   public static final String HIGH_WATERMARKS = "replication-offset-checkpoint";
   public static final String CLEAN_SHUTDOWN = ".kafka_cleanshutdown";
-  private static final String BOOT_ID = ".boot-id";
-  private static final String META_PROPERTIES = "meta.properties";
+  static final String BOOT_ID = ".boot-id";
+  static final String META_PROPERTIES = "meta.properties";
   private static final String LOCK = ".lock";
-  private static final String PROBE = ".probe";
+  static final String PROBE = ".probe";
 
   private final Path path;
   private final FileChannel lockFile;
@@ -184,7 +186,7 @@ public final class LogDirectory implements AutoCloseable {
       for (String name : LogFiles.names(path)) {
         TopicPartition partition = LogFiles.partitionOf(name);
         if (partition != null && wanted.test(partition) && has(partition)) {
-          found.put(partition, topicIdIfReadable(path.resolve(name)));
+          found.put(partition, readableTopicId(partition));
         }
       }
     } catch (IOException e) {
@@ -193,10 +195,10 @@ public final class LogDirectory implements AutoCloseable {
     return found;
   }
 
-  /** One file that cannot be read costs its log, which says so when it is opened, and no other. */
-  private static Optional<Uuid> topicIdIfReadable(Path directory) {
+  /** Like {@link #topicId}, but returns empty if the file is unreadable or malformed. */
+  public Optional<Uuid> readableTopicId(TopicPartition partition) {
     try {
-      return PartitionMetadataFile.read(directory);
+      return PartitionMetadataFile.read(logPath(partition));
     } catch (IOException e) {
       return Optional.empty();
     }
@@ -239,15 +241,22 @@ public final class LogDirectory implements AutoCloseable {
   }
 
   /**
-   * Gives a partition's directory, which no log has open, a name that keeps it out of the way and
-   * leaves it to the operator.
+   * Renames a partition's directory, which must not be open, so that no node uses or deletes it. A
+   * machine crash may undo this until {@link #force} is called.
    *
-   * @return the new name
+   * @return the new path
    */
-  public Path setAsideStray(TopicPartition partition) {
-    Path stray = rename(partition, LogFiles.uniqueName(partition, LogFiles.STRAY_DIRECTORY));
-    force();
-    return stray;
+  public Path quarantine(TopicPartition partition) {
+    return rename(partition, LogFiles.uniqueName(partition, LogFiles.STRAY_DIRECTORY));
+  }
+
+  /** Lists the directories of the quarantined logs. */
+  public List<Path> quarantined() {
+    try {
+      return directories(LogFiles.STRAY_DIRECTORY);
+    } catch (IOException e) {
+      throw LogFailedException.of(path, "listing its quarantined logs", e);
+    }
   }
 
   private Path rename(TopicPartition partition, String newName) {
@@ -323,19 +332,26 @@ public final class LogDirectory implements AutoCloseable {
   }
 
   /**
-   * Removes the unfinished copies of logs that were being moved here.
+   * Removes the unfinished copies of logs that were being moved here. A copy whose original is
+   * unavailable may hold the only remaining records, so it is quarantined instead.
    *
-   * @return their partitions
+   * @param hasOriginal whether the node has a usable log of a partition
+   * @return the partitions whose copies were deleted
    */
-  public List<TopicPartition> removeFutures() {
+  public List<TopicPartition> removeFutures(Predicate<TopicPartition> hasOriginal) {
     try {
       List<TopicPartition> found = new ArrayList<>();
       for (Path directory : directories(LogFiles.FUTURE_DIRECTORY)) {
         TopicPartition partition =
-            LogFiles.partitionOf(directory.getFileName().toString(), LogFiles.FUTURE_DIRECTORY);
-        if (partition != null) {
+            requireNonNull(
+                LogFiles.partitionOf(
+                    directory.getFileName().toString(), LogFiles.FUTURE_DIRECTORY));
+        if (hasOriginal.test(partition)) {
           LogFiles.deleteRecursively(directory);
           found.add(partition);
+        } else {
+          Files.move(
+              directory, path.resolve(LogFiles.uniqueName(partition, LogFiles.STRAY_DIRECTORY)));
         }
       }
       return found;
@@ -362,12 +378,12 @@ public final class LogDirectory implements AutoCloseable {
     }
   }
 
-  /** Those whose names end so. */
+  /** Lists the directories that {@link LogFiles#uniqueName} has named with a state. */
   private List<Path> directories(String state) throws IOException {
     List<Path> directories = new ArrayList<>();
     for (String name : LogFiles.names(path)) {
       Path entry = path.resolve(name);
-      if (name.endsWith(state) && Files.isDirectory(entry)) {
+      if (LogFiles.partitionOf(name, state) != null && Files.isDirectory(entry)) {
         directories.add(entry);
       }
     }

@@ -73,6 +73,7 @@ import io.milena.wire.handler.ApiHandler;
 import io.milena.wire.handler.LeaderLookup;
 import io.milena.wire.handler.NodeIdentity;
 import io.milena.wire.handler.PrivateApi;
+import io.milena.wire.handler.nodes.QuarantinedLogsApi;
 import io.milena.wire.handler.nodes.QuotaUsesApi;
 import io.milena.wire.report.NodeReporter;
 import io.milena.wire.schema.SchemaRegistry;
@@ -249,6 +250,7 @@ final class NodeStarter {
             http::address,
             rollCall,
             new QuotaUsesApi(access.guard().quotas(), clock));
+    apisOfNodes.add(new QuarantinedLogsApi(directories::quarantined, threads.io()));
     apisOfNodes.addAll(access.apisOfNewcomers(config, metadata, clock, threads.io()));
     KafkaListeners kafka =
         KafkaListeners.bind(

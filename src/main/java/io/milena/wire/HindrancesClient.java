@@ -1,6 +1,7 @@
 package io.milena.wire;
 
 import io.milena.cluster.trouble.Hindrance;
+import io.milena.cluster.trouble.QuarantinedLogs;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
 import io.milena.quota.QuotaUse;
@@ -8,6 +9,7 @@ import io.milena.transaction.LongTransaction;
 import io.milena.transaction.ProducerReport;
 import io.milena.wire.handler.PrivateApi;
 import io.milena.wire.handler.nodes.HindrancesApi;
+import io.milena.wire.handler.nodes.QuarantinedLogsApi;
 import io.milena.wire.handler.nodes.QuotaUsesApi;
 import io.milena.wire.handler.transactions.ProducerReportApi;
 import java.io.IOException;
@@ -109,6 +111,17 @@ public final class HindrancesClient {
   public static Map<Integer, List<QuotaUse>> quotas(
       PrivateClient client, Map<Integer, InetSocketAddress> nodes) {
     return ask(client, nodes, PrivateApi.QUOTA_USES, QuotaUsesApi.VERSION, QuotaUse::decode);
+  }
+
+  /** Returns the quarantined logs of each node that responds, by node ID. */
+  public static Map<Integer, QuarantinedLogs> quarantinedLogs(
+      PrivateClient client, Map<Integer, InetSocketAddress> nodes) {
+    return ask(
+        client,
+        nodes,
+        PrivateApi.QUARANTINED_LOGS,
+        QuarantinedLogsApi.VERSION,
+        QuarantinedLogs::decode);
   }
 
   /** The answers of those that gave one. */

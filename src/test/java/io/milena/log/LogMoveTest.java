@@ -209,11 +209,19 @@ class LogMoveTest {
   }
 
   @Test
+  void unfinishedCopyIsQuarantinedIfItsOriginalIsUnavailable() throws Exception {
+    append(10);
+    move().copy(CompactionPace.unlimited());
+    assertThat(to.removeFutures(_ -> false)).isEmpty();
+    assertThat(to.quarantined()).hasSize(1);
+  }
+
+  @Test
   void unfinishedCopiesAreFoundAndRemovedByTheNextStart() throws Exception {
     append(10);
     move().copy(CompactionPace.unlimited());
     assertThat(to.partitions()).as("a copy is no log yet").isEmpty();
-    assertThat(to.removeFutures()).containsExactly(PARTITION);
+    assertThat(to.removeFutures(_ -> true)).containsExactly(PARTITION);
     assertThat(names(to)).isEmpty();
   }
 

@@ -77,6 +77,21 @@ class PartitionLogRecoveryTest {
     }
   }
 
+  @Test
+  void segmentThatOverlapsItsPredecessorIsQuarantined() throws Exception {
+    Path copy = copy(original, "t-0");
+    Path overlapping = LogFiles.file(copy, 1, LogFiles.LOG);
+    Files.copy(segmentFiles(original).getLast(), overlapping);
+
+    open(copy, 0, false).log().close();
+
+    assertThat(overlapping).doesNotExist();
+    String[] quarantined = root.toFile().list((_, name) -> name.endsWith("-stray"));
+    assertThat(quarantined).hasSize(1);
+    assertThat(root.resolve(quarantined[0]).resolve(overlapping.getFileName()))
+        .hasSameBinaryContentAs(segmentFiles(original).getLast());
+  }
+
   /** Wherever it is, and whatever of the log was flushed, and whether or not it was closed. */
   @Test
   void aFlippedBitCostsItsBatchAtMost() throws Exception {

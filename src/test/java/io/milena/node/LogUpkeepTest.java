@@ -124,7 +124,7 @@ class LogUpkeepTest {
   }
 
   @Test
-  void logsOfTopicsThatAreGoneAreRemovedAtTheStart() throws Exception {
+  void unknownLogsAreQuarantinedAndLeftoversDeletedAtTheStart() throws Exception {
     try (TestNode node = start()) {
       createTopic(node, "kept", Map.of());
       createTopic(node, "remade", Map.of());
@@ -133,7 +133,7 @@ class LogUpkeepTest {
     }
     copyWithTopicId("kept-0", "gone-0");
     copyWithTopicId("kept-0", "remade-0");
-    copyWithTopicId("kept-0", "gone-1.0123456789abcdef-delete");
+    copyWithTopicId("kept-0", "gone-1.0123456789abcdef0123456789abcdef-delete");
     copyWithTopicId("kept-0", "nameless-0");
     Files.delete(directory("nameless-0").resolve("partition.metadata"));
     Path foreign = Files.createDirectory(directory("lost+found"));
@@ -151,10 +151,10 @@ class LogUpkeepTest {
           },
           "leftovers are gone");
       try (Stream<Path> entries = Files.list(data.resolve("partitions"))) {
-        assertThat(entries.map(entry -> entry.getFileName().toString()))
-            .as("nobody knows what it is: out of the way, and kept")
+        assertThat(
+                entries.map(entry -> entry.getFileName().toString().replaceFirst("\\w{32}", "ID")))
             .doesNotContain("nameless-0")
-            .anyMatch(name -> name.startsWith("nameless-0.") && name.endsWith("-stray"));
+            .contains("nameless-0.ID-stray", "gone-0.ID-stray", "remade-0.ID-stray");
       }
     }
   }

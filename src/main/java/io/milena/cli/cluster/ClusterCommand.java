@@ -72,10 +72,12 @@ public final class ClusterCommand implements Callable<Integer> {
               ? Map.of()
               : DeadDirectories.of(admin, view.running().stream().map(Node::id).toList());
       Optional<LoadInfo> load = ClusterLoads.ask(connection.privateClient(), view.running());
+      QuarantineReport quarantine = QuarantineReport.request(connection, view.running());
       if (output.isJson()) {
-        output.json(json(view, troubles, told.transactions(), dead, load));
+        output.json(quarantine.addTo(json(view, troubles, told.transactions(), dead, load)));
       } else {
         print(view, troubles, told.transactions(), dead, load);
+        quarantine.lines().forEach(output::line);
       }
       return view.leaderless().isPresent() ? ExitCode.UNREACHABLE : ExitCode.OK;
     }

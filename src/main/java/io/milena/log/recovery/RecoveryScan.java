@@ -1,11 +1,16 @@
 package io.milena.log.recovery;
 
+import static java.util.Objects.requireNonNull;
+import static java.util.Objects.requireNonNullElse;
+
+import io.milena.files.AtomicFileWriter;
 import io.milena.log.batch.BatchHeader;
 import io.milena.log.batch.LogConfig;
 import io.milena.log.producer.ProducerReplay;
 import io.milena.log.producer.ProducerStates;
 import io.milena.log.segment.BatchScanner;
 import io.milena.log.segment.LeaderEpochHistory;
+import io.milena.log.segment.LogFiles;
 import io.milena.log.segment.Segment;
 import io.milena.log.segment.SegmentReader;
 import java.io.IOException;
@@ -13,9 +18,11 @@ import java.lang.foreign.Arena;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;
+import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -66,6 +73,9 @@ public final class RecoveryScan {
     for (Segment segment : new ArrayList<>(segments.tailMap(from, true).values())) {
       int sizeBytes = (int) Files.size(segment.file());
       if (cut || segment.baseOffset() < nextOffset) {
+        if (!cut && sizeBytes > 0) {
+          quarantine(segment);
+        }
         report.deletedSegments++;
         report.cutBytes += sizeBytes;
         segments.remove(segment.baseOffset());
@@ -86,6 +96,20 @@ public final class RecoveryScan {
       segment.seal();
     }
     return epochs;
+  }
+
+  /** Quarantines a segment that overlaps its predecessor, because it may hold other records. */
+  private void quarantine(Segment segment) throws IOException {
+    Path log = requireNonNull(segment.file().getParent());
+    TopicPartition partition =
+        requireNonNullElse(
+            LogFiles.partitionOf(log.getFileName().toString()), new TopicPartition("unknown", 0));
+    Path aside = log.resolveSibling(LogFiles.uniqueName(partition, LogFiles.STRAY_DIRECTORY));
+    Files.move(segment.file(), Files.createDirectory(aside).resolve(segment.file().getFileName()));
+    AtomicFileWriter.syncDirectory(aside);
+    AtomicFileWriter.syncDirectory(aside.getParent());
+    report.faults.add(
+        segment.file().getFileName() + " overlaps the previous segment and was moved to " + aside);
   }
 
   /** Forgets what is to be checked of a segment; returns the offset where that begins. */

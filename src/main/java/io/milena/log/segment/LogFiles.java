@@ -18,6 +18,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
@@ -46,10 +47,15 @@ public final class LogFiles {
   /** Ends the name of a directory into which a log is being moved from another disk. */
   public static final String FUTURE_DIRECTORY = "-future";
 
-  /** Ends the name of a directory that was found to be outdated, and is left to the operator. */
+  /** Ends the name of a directory that was quarantined and is left to the operator. */
   public static final String STRAY_DIRECTORY = "-stray";
 
   private static final int OFFSET_DIGITS = 20;
+
+  /** The longest file name that common file systems accept. */
+  private static final int NAME_LENGTH_MAX = 255;
+
+  private static final Pattern UNIQUE_ID = Pattern.compile("[0-9a-f]{32}");
 
   /** Ids of files where the file system has none. */
   private static final AtomicLong NEXT_FILE_ID = new AtomicLong();
@@ -161,16 +167,24 @@ public final class LogFiles {
 
   /**
    * A new name for a directory of a partition that is not, or not yet, the partition's log: Kafka's
-   * {@code <topic>-<partition>.<id>-<state>}.
+   * {@code <topic>-<partition>.<id>-<state>}. A long topic name is shortened, as in Kafka.
    */
   public static String uniqueName(TopicPartition partition, String state) {
-    return partition + "." + UUID.randomUUID().toString().replace("-", "") + state;
+    String suffix =
+        "-" + partition.partition() + "." + UUID.randomUUID().toString().replace("-", "") + state;
+    String topic = partition.topic();
+    return topic.substring(0, Math.min(topic.length(), NAME_LENGTH_MAX - suffix.length())) + suffix;
   }
 
   /** The partition of such a directory, or null when the name is none of this state. */
   public static @Nullable TopicPartition partitionOf(String directoryName, String state) {
     int dot = directoryName.lastIndexOf('.');
-    return dot > 0 && directoryName.endsWith(state)
+    return dot > 0
+            && directoryName.endsWith(state)
+            && UNIQUE_ID
+                .matcher(directoryName)
+                .region(dot + 1, directoryName.length() - state.length())
+                .matches()
         ? partitionOf(directoryName.substring(0, dot))
         : null;
   }

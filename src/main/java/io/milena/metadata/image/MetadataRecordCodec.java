@@ -21,6 +21,8 @@ import org.apache.kafka.common.config.ConfigResource;
  * entry     version u8 · count varint · record...
  * snapshot  version u8 · appliedIndex, nextProducerId, nextReplicaSetId, nextNodeEpoch varlong
  *           · count varint · record...: those that build the image from an empty one
+ *           · count varint · deleted topic ID...                            (since version 7)
+ *           · count varint · (topic ID, partition, node, leader epoch)...   (since version 7)
  * record    type u8 · the record's fields in their order
  * </pre>
  *
@@ -31,12 +33,16 @@ import org.apache.kafka.common.config.ConfigResource;
  * of the cluster until then; a reader refuses what is newer than it. Version 1 (one node) had no
  * reassignments, version 2 no replicas that are offline on a node that runs, version 3 no leaders
  * placed by load, version 4 neither features of nodes nor their default durability, version 5
- * neither anything about security nor sizes of heaps.
+ * neither anything about security nor sizes of heaps. Snapshots before version 7 omit {@link
+ * RemovedReplicas}.
  */
 public final class MetadataRecordCodec {
 
   /** The newest version that this release knows. */
-  public static final short NEWEST = 6;
+  public static final short NEWEST = 7;
+
+  /** The first version whose snapshots include recent topic deletions and replica moves. */
+  private static final short WITH_REMOVED_REPLICAS = 7;
 
   /** The first version that has the heaps of nodes. */
   public static final short WITH_HEAPS = 6;
@@ -96,6 +102,9 @@ public final class MetadataRecordCodec {
     out.number(image.next().replicaSetId());
     out.number(image.next().nodeEpoch());
     writeAll(out, recordsOf(image), version);
+    if (version >= WITH_REMOVED_REPLICAS) {
+      image.topics().removed().write(out);
+    }
     return out.toByteArray();
   }
 
@@ -112,6 +121,9 @@ public final class MetadataRecordCodec {
       MetadataImage image = MetadataImage.EMPTY;
       for (MetadataRecord record : readAll(in)) {
         image = MetadataReplay.replay(image, record);
+      }
+      if (in.version() >= WITH_REMOVED_REPLICAS) {
+        image = image.withTopics(image.topics().withRemoved(RemovedReplicas.read(in)));
       }
       return image.withIndex(appliedIndex).withNext(next);
     });

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigResource;
 import org.pcollections.PMap;
@@ -105,7 +106,7 @@ public final class MetadataReplay {
       case MetadataRecord.ReplicaSetChanged(ReplicaSetImage set) -> {
         Next next = image.next();
         int setId = Math.max(next.replicaSetId(), set.id() + 1);
-        yield image
+        yield recordMoves(image, set)
             .withReplicaSets(image.replicaSets().plus(set.id(), set))
             .withNext(new Next(next.producerId(), setId, next.nodeEpoch()));
       }
@@ -190,15 +191,40 @@ public final class MetadataReplay {
       MetadataImage image, MetadataRecord.PartitionsMoved moved) {
     TopicImage topic = existing(image, moved.topicId());
     PVector<PartitionImage> partitions = topic.partitions();
-    for (Map.Entry<Integer, Integer> move : moved.replicaSetIds().entrySet()) {
+    RemovedReplicas removed = image.topics().removed();
+    for (Map.Entry<Integer, Integer> move : new TreeMap<>(moved.replicaSetIds()).entrySet()) {
       int partition = move.getKey();
       if (partition < 0 || partition >= partitions.size()) {
         throw new IllegalStateException(
             "record moves unknown partition " + topic.name() + "-" + partition);
       }
+      ReplicaSetImage before = image.replicaSets().get(partitions.get(partition).replicaSetId());
+      ReplicaSetImage after = image.replicaSets().get(move.getValue());
+      if (before != null && after != null) {
+        removed = removed.withMoves(topic.id(), partition, before, after);
+      }
       partitions = partitions.with(partition, new PartitionImage(partition, move.getValue()));
     }
-    return withTopic(image, new TopicImage(topic.name(), topic.id(), partitions, topic.internal()));
+    return withTopic(
+        image.withTopics(image.topics().withRemoved(removed)),
+        new TopicImage(topic.name(), topic.id(), partitions, topic.internal()));
+  }
+
+  /** Records the replicas that are removed when a reassignment of a set ends or is cancelled. */
+  private static MetadataImage recordMoves(MetadataImage image, ReplicaSetImage after) {
+    ReplicaSetImage before = image.replicaSets().get(after.id());
+    if (before == null || after.replicas().containsAll(before.replicas())) {
+      return image;
+    }
+    RemovedReplicas removed = image.topics().removed();
+    for (TopicImage topic : image.topicsById().values()) {
+      for (PartitionImage partition : topic.partitions()) {
+        if (partition.replicaSetId() == after.id()) {
+          removed = removed.withMoves(topic.id(), partition.partition(), before, after);
+        }
+      }
+    }
+    return image.withTopics(image.topics().withRemoved(removed));
   }
 
   private static TopicImage existing(MetadataImage image, Uuid topicId) {

@@ -14,28 +14,39 @@ import org.pcollections.PMap;
  * @param byName every topic by its name
  * @param byId the same topics by id
  * @param partitionsBySet number of partitions, above 0, by set id
+ * @param removed the most recent topic deletions and replica moves
  */
 public record TopicsImage(
     PMap<String, TopicImage> byName,
     PMap<Uuid, TopicImage> byId,
-    PMap<Integer, Integer> partitionsBySet) {
+    PMap<Integer, Integer> partitionsBySet,
+    RemovedReplicas removed) {
 
   /** No topic. */
   public static final TopicsImage EMPTY =
-      new TopicsImage(HashTreePMap.empty(), HashTreePMap.empty(), HashTreePMap.empty());
+      new TopicsImage(
+          HashTreePMap.empty(), HashTreePMap.empty(), HashTreePMap.empty(), RemovedReplicas.EMPTY);
 
   /** With a topic, in place of the one that had its id. */
   public TopicsImage plus(TopicImage topic) {
     return new TopicsImage(
         byName.plus(topic.name(), topic),
         byId.plus(topic.id(), topic),
-        counted(byId.get(topic.id()), topic));
+        counted(byId.get(topic.id()), topic),
+        removed);
   }
 
-  /** Without one of the topics. */
+  /** Removes a topic and records its deletion. */
   public TopicsImage minus(TopicImage topic) {
     return new TopicsImage(
-        byName.minus(topic.name()), byId.minus(topic.id()), counted(topic, null));
+        byName.minus(topic.name()),
+        byId.minus(topic.id()),
+        counted(topic, null),
+        removed.withDeleted(topic.id()));
+  }
+
+  TopicsImage withRemoved(RemovedReplicas newRemoved) {
+    return new TopicsImage(byName, byId, partitionsBySet, newRemoved);
   }
 
   private PMap<Integer, Integer> counted(@Nullable TopicImage before, @Nullable TopicImage after) {

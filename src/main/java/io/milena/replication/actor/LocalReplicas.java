@@ -122,7 +122,7 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
     this.io = io;
     this.flusher = flusher;
     this.checkpoints = new ReplicaCheckpoints(directories, assigned::all, clock, io);
-    this.strays = new StrayLogs(directories, assigned);
+    this.strays = new StrayLogs(nodeId, directories, assigned);
     this.cleaner = new LogCleaner(assigned::all, directories, cleaning, clock);
     this.moves = new LogMoves(checkpoints, clock, io, moveBytesPerSecond);
     ReplicaRepairs repairs = new ReplicaRepairs(nodeId);
@@ -199,6 +199,7 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
     if (!isCurrent) {
       return;
     }
+    strays.onImage(image);
     for (Uuid topicId : delta.topics()) {
       TopicImage topic = image.topic(topicId);
       if (topic != null && !hasNamesake(topic)) {
@@ -234,6 +235,7 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
     if (keeper != null) {
       keeper.tell(new InSyncActor.Image(delta, image));
     }
+    strays.onImage(image);
     roles.reconfigure(delta, image);
     // First what is gone: a topic of the same name may have come in its place.
     for (Uuid topicId : delta.topics()) {
@@ -391,8 +393,8 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
   }
 
   /**
-   * Removes the logs of topics that were deleted while the node was down. The image must be
-   * current: at least as new as the node's own registration.
+   * Deletes or quarantines the logs that are not assigned to this node. The image must be current:
+   * at least as new as the node's own registration.
    */
   public void removeStrays() {
     strays.remove();

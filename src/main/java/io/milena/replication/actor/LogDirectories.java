@@ -95,6 +95,19 @@ public final class LogDirectories {
     return ordered.stream().filter(usable::containsKey).toList();
   }
 
+  /** Lists the quarantined logs in all usable directories. Blocks on the disks. */
+  public List<Path> quarantined() {
+    List<Path> found = new ArrayList<>();
+    for (LogDirectory directory : usable()) {
+      try {
+        found.addAll(directory.quarantined());
+      } catch (LogFailedException failure) {
+        check(directory);
+      }
+    }
+    return found;
+  }
+
   /** Completes once no directory can be used any more: the node is of no use then. */
   public CompletionStage<Void> allFailed() {
     return allFailed.minimalCompletionStage();
@@ -228,7 +241,8 @@ public final class LogDirectories {
             : oneIs;
     LogDirectory kept = takesOne ? one : other;
     LogDirectory dropped = takesOne ? other : one;
-    Path aside = dropped.setAsideStray(partition);
+    Path aside = dropped.quarantine(partition);
+    dropped.force();
     LOG.warn(
         "two directories have a log of {}: the one in {} is ahead and is used, the other is now {};"
             + " delete it once you do not need it",

@@ -6,6 +6,7 @@ import io.milena.log.LogMove;
 import io.milena.log.PartitionLog;
 import io.milena.log.compaction.ThrottledPace;
 import io.milena.log.segment.LogFailedException;
+import io.milena.replication.ReplicaRole;
 import io.milena.replication.actor.replica.ReplicaHandle;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -113,7 +114,8 @@ final class LogMoves {
   void resume(LogDirectories directories, AssignedReplicas replicas) {
     for (LogDirectory directory : directories.usable()) {
       try {
-        for (TopicPartition partition : directory.removeFutures()) {
+        for (TopicPartition partition :
+            directory.removeFutures(each -> isOnline(replicas.find(each)))) {
           ReplicaHandle handle = replicas.find(partition);
           if (handle != null) {
             move(handle, directory);
@@ -124,6 +126,10 @@ final class LogMoves {
         directories.check(directory);
       }
     }
+  }
+
+  private static boolean isOnline(@Nullable ReplicaHandle handle) {
+    return handle != null && handle.view().role() != ReplicaRole.OFFLINE;
   }
 
   /** A log stays where it is. */

@@ -102,7 +102,7 @@ final class LogOpener {
               && directory != null
               && (found.isPresent() || directory.hasLostTopicId(partition));
       if (directory != null && ofAnother) {
-        strays.setAside(directory, partition);
+        strays.removeNamesake(directory, partition);
       }
       if (directory == null) {
         directory = directories.place(handle, replicas.all());

@@ -2,9 +2,12 @@ package io.milena.replication.actor;
 
 import io.milena.log.LogDirectory;
 import io.milena.log.segment.LogFailedException;
+import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.RemovedReplicas;
+import io.milena.replication.actor.replica.ReplicaHandle;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
@@ -12,80 +15,148 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Directories of partitions that the metadata no longer knows: topics that were deleted, or deleted
- * and made anew, while the node was down. For images that are current: a starting node passes
- * through those of the past. Any thread.
+ * Handles logs on disk that the metadata does not assign to this node. Such a log is deleted only
+ * if the metadata records that its topic was deleted or its replica moved. Any other log is
+ * quarantined: it is renamed and left for the operator, because the metadata may be older than the
+ * log. See docs/deletion.md. Thread-safe.
  */
 final class StrayLogs {
 
   private static final Logger LOG = LoggerFactory.getLogger(StrayLogs.class);
 
-  /** Partitions that a line of the log names; of more it says how many. */
+  /** How many partitions one log message names. */
   private static final int NAMED_MAX = 10;
 
+  private enum Outcome {
+    KEPT,
+    DELETED,
+    QUARANTINED
+  }
+
+  private final int nodeId;
   private final LogDirectories directories;
   private final AssignedReplicas replicas;
+  private volatile RemovedReplicas removed = RemovedReplicas.EMPTY;
 
-  StrayLogs(LogDirectories directories, AssignedReplicas replicas) {
+  StrayLogs(int nodeId, LogDirectories directories, AssignedReplicas replicas) {
+    this.nodeId = nodeId;
     this.directories = directories;
     this.replicas = replicas;
   }
 
-  /** Removes all that the node has no replica of; their files go later ({@link #deleteFiles}). */
+  /** Must be called with each image before the assigned replicas are changed to match it. */
+  void onImage(MetadataImage image) {
+    removed = image.topics().removed();
+  }
+
+  /**
+   * Deletes or quarantines every log without an assigned replica. The files of deleted logs remain
+   * until {@link #deleteFiles}.
+   */
   void remove() {
     for (LogDirectory directory : directories.usable()) {
       try {
-        removeUnknown(directory);
+        clear(
+            directory,
+            List.copyOf(directory.partitions(each -> replicas.find(each) == null).keySet()));
       } catch (LogFailedException failure) {
-        LOG.warn("logs of deleted topics may be left behind: {}", failure.getMessage());
+        LOG.warn("Logs of deleted topics may remain: {}", failure.getMessage());
       }
     }
   }
 
-  private void removeUnknown(LogDirectory directory) {
-    Map<TopicPartition, Optional<Uuid>> present =
-        directory.partitions(partition -> replicas.find(partition) == null);
-    if (replicas.all().isEmpty() && !present.isEmpty()) {
-      LOG.warn(
-          "{} has {} logs, and the metadata knows no topic at all: they are left alone. If the"
-              + " metadata was lost, restore it; else remove them by hand.",
-          directory.path(),
-          present.size());
-      return;
-    }
-    List<TopicPartition> removed = new ArrayList<>();
-    present.forEach((partition, topicId) -> {
-      if (topicId.isPresent()) {
-        directories.setAside(directory, partition);
-        removed.add(partition);
-      } else {
-        // As Kafka: out of the way, so that a topic of the name does not get it, and left there.
-        LOG.warn(
-            "{} is no log of a topic that this node knows, and names no topic id: it is now {};"
-                + " delete it once you do not need it",
-            directory.logPath(partition),
-            directory.setAsideStray(partition));
+  private void clear(LogDirectory directory, List<TopicPartition> partitions) {
+    List<TopicPartition> deleted = new ArrayList<>();
+    List<TopicPartition> quarantined = new ArrayList<>();
+    for (TopicPartition partition : partitions) {
+      try {
+        switch (dispose(directory, partition)) {
+          case DELETED -> deleted.add(partition);
+          case QUARANTINED -> quarantined.add(partition);
+          case KEPT -> {}
+        }
+      } catch (LogFailedException failure) {
+        LOG.warn("The unassigned log of {} remains: {}", partition, failure.getMessage());
       }
-    });
-    if (!removed.isEmpty()) {
+    }
+    report(directory, deleted, quarantined);
+  }
+
+  /**
+   * Deletes or quarantines a log whose topic ID differs from that of the assigned replica.
+   *
+   * @throws LogFailedException if the log cannot be renamed
+   */
+  void removeNamesake(LogDirectory directory, TopicPartition partition) {
+    switch (dispose(directory, partition)) {
+      case DELETED -> report(directory, List.of(partition), List.of());
+      case QUARANTINED -> report(directory, List.of(), List.of(partition));
+      case KEPT -> {}
+    }
+  }
+
+  /** Checks the log again under the lock, because a replica may have been assigned meanwhile. */
+  private synchronized Outcome dispose(LogDirectory directory, TopicPartition partition) {
+    Optional<Uuid> topicId = directory.readableTopicId(partition);
+    ReplicaHandle assigned = replicas.find(partition);
+    if (!directory.has(partition)
+        || (assigned != null && topicId.map(assigned.topicId()::equals).orElse(true))) {
+      return Outcome.KEPT;
+    }
+    if (topicId.isPresent() && isRemovalRecorded(directory, partition, topicId.get())) {
+      directories.setAside(directory, partition);
+      return Outcome.DELETED;
+    }
+    Path target = directory.quarantine(partition);
+    directories.forget(partition);
+    LOG.debug("Renamed the log of {} to {}", partition, target);
+    return Outcome.QUARANTINED;
+  }
+
+  private boolean isRemovalRecorded(LogDirectory directory, TopicPartition partition, Uuid topic) {
+    RemovedReplicas recorded = removed;
+    try {
+      return recorded.isDeleted(topic)
+          || recorded.isMoved(
+              new RemovedReplicas.Replica(topic, partition.partition(), nodeId),
+              directory.freshness(partition).latestEpoch());
+    } catch (LogFailedException unreadableEpochs) {
+      return false;
+    }
+  }
+
+  private static void report(
+      LogDirectory directory, List<TopicPartition> deleted, List<TopicPartition> quarantined) {
+    if (!deleted.isEmpty() || !quarantined.isEmpty()) {
       directory.force();
+    }
+    if (!deleted.isEmpty()) {
       LOG.info(
-          "removed {} logs from {}: while the node was down their topics were deleted, or moved"
-              + " elsewhere: {}{}",
-          removed.size(),
+          "Deleting {} log(s) in {} whose topics were deleted or whose replicas moved while this"
+              + " node was offline: {}",
+          deleted.size(),
           directory.path(),
-          removed.subList(0, Math.min(NAMED_MAX, removed.size())),
-          removed.size() > NAMED_MAX ? " and others" : "");
+          names(deleted));
+    }
+    if (!quarantined.isEmpty()) {
+      LOG.warn(
+          "Quarantined {} log(s) in {}: {}. The metadata neither assigns them to this node nor"
+              + " records their deletion, so it may be older than the logs. Their directories now"
+              + " end in -stray, and 'bin/milena cluster' lists them. Restore or delete them as"
+              + " docs/deletion.md describes",
+          quarantined.size(),
+          directory.path(),
+          names(quarantined));
     }
   }
 
-  /** Removes the directory of a partition that belongs to another topic of its name. */
-  void setAside(LogDirectory directory, TopicPartition partition) {
-    directories.setAside(directory, partition);
-    LOG.info("removed the log of {}: while the node was down its topic was made anew", partition);
+  private static String names(List<TopicPartition> partitions) {
+    return partitions.size() > NAMED_MAX
+        ? partitions.subList(0, NAMED_MAX) + " and others"
+        : partitions.toString();
   }
 
-  /** Deletes the files of everything set aside, now and before a crash; takes its time. */
+  /** Deletes the files of all logs that were renamed for deletion, also before a crash. Blocks. */
   void deleteFiles() {
     for (LogDirectory directory : directories.usable()) {
       try {

@@ -76,6 +76,9 @@ public interface PrivateApi {
   /** What only the node knows of itself, its partitions and groups, for the console. */
   short NODE_REPORT = 0x4D0F;
 
+  /** The logs that the node has quarantined. */
+  short QUARANTINED_LOGS = 0x4D18;
+
   /** Whether a frame of this API key is Milena's own. */
   static boolean isPrivate(short key) {
     return key >= KEY_MIN && key <= KEY_MAX;

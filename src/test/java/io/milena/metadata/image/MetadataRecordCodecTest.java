@@ -310,11 +310,11 @@ class MetadataRecordCodecTest {
   @Test
   void newerVersionIsRefusedWithAdvice() {
     byte[] bytes = encode(ONE_OF_EACH);
-    bytes[0] = 7;
+    bytes[0] = MetadataRecordCodec.NEWEST + 1;
     assertThatThrownBy(() -> MetadataRecordCodec.decode(bytes))
         .isInstanceOf(UnreadableBytesException.class)
-        .hasMessageContaining("version 7")
-        .hasMessageContaining("reads up to 6");
+        .hasMessageContaining("version 8")
+        .hasMessageContaining("reads up to 7");
     byte[] image = MetadataRecordCodec.encodeImage(MetadataImage.EMPTY);
     image[0] = 9;
     assertThatThrownBy(() -> MetadataRecordCodec.decodeImage(image))

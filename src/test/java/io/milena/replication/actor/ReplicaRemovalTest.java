@@ -42,7 +42,7 @@ class ReplicaRemovalTest {
             replicas,
             directories,
             checkpoints,
-            new StrayLogs(directories, replicas),
+            new StrayLogs(1, directories, replicas),
             new LogMoves(checkpoints, Clock.system(), io::add, 1),
             new ReplicaRepairs(1),
             io::add);
