@@ -5,6 +5,8 @@
 start_cluster() {  # uses the variables of start()
   local n dir first missing=() written=() newcomers=() founds=false begun begun_ms pids=() log_starts=()
   begun_ms=$(now_ms)
+  check_ownership "$data"
+  for dir in "$data"/node-*/; do [[ ! -d $dir ]] || check_ownership "${dir%/}"; done
   [[ ! -d $data/metadata ]] || fail "$EX_USAGE" "$data is the directory of one node: name another with --data, for a cluster"
   data=$(data_directory "$data") || exit $?
   for dir in "$data"/node-*/; do

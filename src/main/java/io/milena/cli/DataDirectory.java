@@ -1,5 +1,6 @@
 package io.milena.cli;
 
+import io.milena.log.DirectoryOwnership;
 import io.milena.node.certificates.ClientProperties;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -206,6 +207,18 @@ public final class DataDirectory {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+  }
+
+  /**
+   * Checks a directory that a command is about to create or write to.
+   *
+   * @throws CliException with exit code 2 if it holds logs that are not Milena's
+   */
+  public static void checkOwnership(Path directory) {
+    DirectoryOwnership.conflict(directory)
+        .ifPresent(conflict -> {
+          throw new CliException(ExitCode.USAGE, conflict);
+        });
   }
 
   /** The directory of {@code start} when no other is named. */

@@ -37,6 +37,7 @@ import org.jspecify.annotations.Nullable;
  * the files that Kafka keeps beside them.
  *
  * <pre>
+ *   milena.marker                      the directory is Milena's, see DirectoryOwnership
  *   meta.properties                    which cluster, node and directory this is
  *   recovery-point-offset-checkpoint   below it everything is on disk
  *   log-start-offset-checkpoint        first offset that may be read
@@ -114,6 +115,27 @@ public final class LogDirectory implements AutoCloseable {
       return channel.tryLock();
     } catch (OverlappingFileLockException e) {
       return null;
+    }
+  }
+
+  /**
+   * Marks the directory as Milena's. The caller must have checked {@link
+   * DirectoryOwnership#conflict}. A directory of an earlier release remains usable if its disk is
+   * full.
+   *
+   * @throws LogFailedException if the directory is not writable
+   */
+  public void claim() {
+    Path marker = path.resolve(DirectoryOwnership.MARKER);
+    try {
+      if (!Files.exists(marker)) {
+        Files.createFile(marker);
+        AtomicFileWriter.syncDirectory(path);
+      }
+    } catch (IOException e) {
+      if (!DirectoryOwnership.isMarked(path)) {
+        throw LogFailedException.of(path, "writing " + DirectoryOwnership.MARKER, e);
+      }
     }
   }
 

@@ -12,6 +12,7 @@ import io.milena.metadata.image.NodeImage;
 import io.milena.node.disks.DataDirectory;
 import io.milena.node.disks.DisksFailedException;
 import io.milena.node.joining.NodeIdTakenException;
+import io.milena.node.settings.DataLocation;
 import io.milena.node.settings.HostPort;
 import io.milena.node.settings.ListenerSettings;
 import io.milena.node.settings.NodeConfig;
@@ -112,6 +113,7 @@ public final class Node {
    * @throws StartupException when it cannot, with what is wrong and what to do
    */
   public static Node start(NodeConfig config) {
+    DataLocation.checkOwnership(config.dataDirectory(), config.kafka());
     SettingsCheck.check(config);
     PortCheck.run(config);
     boolean hasServed = DataDirectory.hasServed(config.dataDirectory());

@@ -39,6 +39,7 @@ class LogCommandTest {
   @BeforeEach
   void writeLogs() {
     try (LogDirectory logs = LogDirectory.open(data.resolve("partitions"))) {
+      logs.claim();
       for (String topic : new String[] {"bad", "good"}) {
         TopicPartition partition = new TopicPartition(topic, 0);
         PartitionLog log =

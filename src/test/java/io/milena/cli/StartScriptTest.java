@@ -30,6 +30,7 @@ class StartScriptTest {
       """
       #!/usr/bin/env bash
       arguments=$*
+      [[ $arguments != *DataLocation* ]] || exit 0
       while [[ $1 != --data ]]; do shift; done
       echo "$arguments" > "$2/arguments"
       [[ ! -e $2/refused ]] || exit 3

@@ -1,6 +1,7 @@
 package io.milena.cli.certs;
 
 import io.milena.cli.CliException;
+import io.milena.cli.DataDirectory;
 import io.milena.cli.ExitCode;
 import io.milena.cli.Failures;
 import io.milena.cli.Output;
@@ -36,6 +37,7 @@ final class InitCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     Path data = nodes.directory().path();
+    DataDirectory.checkOwnership(data);
     if (!Files.isDirectory(data.resolve("metadata"))) {
       throw new CliException(
           ExitCode.NOT_FOUND, data + " is not of one node: name its directory with --data");

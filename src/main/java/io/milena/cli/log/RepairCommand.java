@@ -1,7 +1,9 @@
 package io.milena.cli.log;
 
+import io.milena.cli.CliException;
 import io.milena.cli.ExitCode;
 import io.milena.cli.Output;
+import io.milena.log.DirectoryOwnership;
 import io.milena.log.check.LogCheck;
 import io.milena.log.check.LogCondition;
 import io.milena.log.check.LogCondition.Kind;
@@ -30,7 +32,8 @@ import picocli.CommandLine.Option;
       "  bin/milena log repair orders-0           # says what --cut would lose",
       "  bin/milena log repair orders-0 --cut",
       "",
-      "Exit codes: 0 nothing is wrong any more, 1 something still is, 5 a node runs there."
+      "Exit codes: 0 nothing is wrong any more, 1 something still is, 2 the logs are not Milena's,",
+      "5 a node runs there."
     })
 final class RepairCommand implements Callable<Integer> {
 
@@ -47,6 +50,11 @@ final class RepairCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     List<Path> logs = targets.logs();
+    logs.forEach(log ->
+        DirectoryOwnership.conflictOfLog(log)
+            .ifPresent(conflict -> {
+              throw new CliException(ExitCode.USAGE, conflict);
+            }));
     return LogTargets.locked(logs, () -> repair(logs));
   }
 

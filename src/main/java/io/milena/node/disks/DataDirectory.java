@@ -62,7 +62,8 @@ public final class DataDirectory implements AutoCloseable {
 
   /**
    * Opens the directory, which is created when it is not there, and locks it; and the log
-   * directories, if there are others.
+   * directories, if there are others. The caller must have checked them with {@link
+   * io.milena.node.settings.DataLocation#checkOwnership}, because they are marked as Milena's.
    *
    * @param logDirs {@code log.dirs}; empty for the one in the data directory
    * @throws StartupException when another node uses one of them, or it or all of them cannot be
@@ -105,7 +106,7 @@ public final class DataDirectory implements AutoCloseable {
     try {
       PrivateDirectory.create(root);
       Files.createDirectories(root.resolve("metadata"));
-      return LogDirectory.open(root.resolve("partitions").toAbsolutePath().normalize());
+      return claim(root.resolve("partitions").toAbsolutePath().normalize());
     } catch (LogFailedException failure) {
       if (failure.getCause() instanceof DirectoryInUseException) {
         throw StartupException.inUse(
@@ -119,6 +120,17 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
+  private static LogDirectory claim(Path path) {
+    LogDirectory directory = LogDirectory.open(path);
+    try {
+      directory.claim();
+      return directory;
+    } catch (LogFailedException failure) {
+      directory.close();
+      throw failure;
+    }
+  }
+
   /** A directory that cannot be used costs only its replicas. */
   private static Optional<LogDirectory> openLogs(Path root, Path path, LogDirectory partitions) {
     if (path.equals(partitions.path())) {
@@ -126,7 +138,7 @@ public final class DataDirectory implements AutoCloseable {
     }
     try {
       PrivateDirectory.create(path);
-      return Optional.of(LogDirectory.open(path));
+      return Optional.of(claim(path));
     } catch (IOException failure) {
       return offline(path, failure.toString());
     } catch (LogFailedException failure) {
@@ -192,7 +204,7 @@ public final class DataDirectory implements AutoCloseable {
 
   /**
    * Refuses a directory whose node has served, and whose metadata is not there any more: it would
-   * begin another cluster of the same id, in which every log is a deleted topic's.
+   * begin another cluster of the same id, in which every log would be quarantined.
    */
   public void checkMetadata() {
     Path journal = metadata().resolve("events");

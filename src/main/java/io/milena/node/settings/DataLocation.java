@@ -1,8 +1,10 @@
 package io.milena.node.settings;
 
+import io.milena.log.DirectoryOwnership;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -19,10 +21,21 @@ public final class DataLocation {
 
   private DataLocation() {}
 
-  /** Prints it, or nothing where the files do not say. The arguments are those of a node. */
+  /**
+   * Prints the data directory, or nothing if the arguments do not specify one. Exits with code 2 if
+   * the node must not write to one of its directories. The arguments are those of a node.
+   */
   public static void main(String[] arguments) {
     try {
-      of(StartOptions.parse(arguments), System.getenv()).ifPresent(System.out::println);
+      StartOptions options = StartOptions.parse(arguments);
+      Optional<Path> data =
+          List.of(arguments).contains("--data")
+              ? Optional.of(options.dataDirectory())
+              : of(options, System.getenv());
+      if (data.isPresent()) {
+        checkOwnership(data.get(), Sources.of(options, System.getenv()).kafka());
+        System.out.println(data.get());
+      }
     } catch (StartupException wrong) {
       System.err.println("milena: " + wrong.getMessage());
       System.exit(wrong.exitCode());
@@ -30,10 +43,44 @@ public final class DataLocation {
   }
 
   /**
-   * Where it is, if a file of Kafka's kind says so.
+   * Checks every directory that a node is configured with, before anything is written.
    *
-   * @throws StartupException where it holds the data of an Apache Kafka broker
+   * @param kafka the settings with Kafka's names
+   * @throws StartupException with exit code 2 if a directory holds data that is not Milena's
    */
+  public static void checkOwnership(Path data, Map<String, String> kafka) {
+    List<Path> all = new ArrayList<>(List.of(data));
+    Stream.of("partitions", "metadata", "logs")
+        .map(data::resolve)
+        .filter(Files::exists)
+        .forEach(all::add);
+    all.addAll(directories(kafka));
+    if (!kafka.getOrDefault(METADATA, "").isBlank()) {
+      all.add(Path.of(kafka.get(METADATA)));
+    }
+    for (Path directory : all) {
+      DirectoryOwnership.conflict(directory)
+          .ifPresent(conflict -> {
+            throw StartupException.wrongConfiguration(conflict);
+          });
+    }
+    if (DirectoryOwnership.isMarked(data)) {
+      throw StartupException.wrongConfiguration(
+          "%s is a log directory of a Milena node, not its data directory. Specify the directory that contains 'metadata' with --data, or list it in log.dirs"
+              .formatted(data));
+    }
+    for (Path directory : directories(kafka)) {
+      if (!isSame(directory, data)
+          && DirectoryOwnership.isDataDirectory(directory)
+          && !DirectoryOwnership.isMarked(directory)) {
+        throw StartupException.wrongConfiguration(
+            "Log directory %s is the data directory of another Milena node. Remove it from log.dirs, or start that node with --data %s"
+                .formatted(directory, directory));
+      }
+    }
+  }
+
+  /** Returns the data directory if a {@code .properties} file specifies one. */
   static Optional<Path> of(StartOptions options, Map<String, String> environment) {
     if (options.configFiles().stream().noneMatch(PropertiesFile::isOne)) {
       return Optional.empty();
@@ -41,19 +88,10 @@ public final class DataLocation {
     Map<String, String> kafka = Sources.of(options, environment).kafka();
     List<Path> candidates =
         kafka.containsKey(METADATA) ? List.of(Path.of(kafka.get(METADATA))) : directories(kafka);
-    Optional<Path> found =
-        candidates.stream()
-            .filter(directory -> Files.isDirectory(directory.resolve("metadata")))
-            .findFirst() // though log.dirs may have another order by now
-            .or(() -> candidates.stream().findFirst());
-    found
-        .filter(directory -> Files.exists(directory.resolve("meta.properties")))
-        .ifPresent(directory -> {
-          throw StartupException.wrongConfiguration(
-              "%s holds the data of an Apache Kafka broker, which Milena cannot take over: name an empty directory in log.dirs, or move that one away"
-                  .formatted(directory));
-        });
-    return found;
+    return candidates.stream()
+        .filter(directory -> Files.isDirectory(directory.resolve("metadata")))
+        .findFirst() // though log.dirs may have another order by now
+        .or(() -> candidates.stream().findFirst());
   }
 
   /** {@code log.dirs}, else {@code log.dir}; none where neither is set. */

@@ -147,13 +147,4 @@ class PropertiesFileTest {
         .as("bin/milena has a directory of its own")
         .isEmpty();
   }
-
-  @Test
-  void theDataOfAnApacheKafkaBrokerIsLeftAlone() throws IOException {
-    write("meta.properties", "version=1\n");
-    Path file = write("server.properties", "log.dirs=" + directory);
-    assertThatThrownBy(() -> DataLocation.of(options("--config", file), Map.of()))
-        .isInstanceOf(StartupException.class)
-        .hasMessageContainingAll(directory.toString(), "Apache Kafka");
-  }
 }

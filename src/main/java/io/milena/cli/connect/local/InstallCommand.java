@@ -1,6 +1,7 @@
 package io.milena.cli.connect.local;
 
 import io.milena.cli.CliException;
+import io.milena.cli.DataDirectory;
 import io.milena.cli.ExitCode;
 import io.milena.cli.Output;
 import io.milena.cli.Several;
@@ -104,6 +105,7 @@ public final class InstallCommand implements Callable<Integer> {
       List<String> connectors =
           found.stream().filter(each -> each.matches("(source|sink) .*")).toList();
       Path target = plugins.path().resolve(plugin.name());
+      DataDirectory.checkOwnership(target);
       Utils.delete(target.toFile());
       Files.createDirectories(target);
       long bytes = 0;

@@ -1,5 +1,6 @@
 package io.milena.cli.connect.local;
 
+import io.milena.cli.DataDirectory;
 import io.milena.files.AtomicFileWriter;
 import io.milena.pipeline.WorkerDirectory;
 import java.io.IOException;
@@ -51,6 +52,7 @@ final class LocalWorker {
 
   /** Writes settings there, for the owner alone. */
   void write(Path file, Map<String, String> settings, String comment) throws IOException {
+    DataDirectory.checkOwnership(directory().path());
     Files.createDirectories(
         directory().path(),
         PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
