@@ -215,6 +215,9 @@ final class LogAppender {
         BatchHeader batch = BatchHeader.read(bytes, at);
         active.noteBatch(batch, interval);
         ProducerReplay.note(log.producers, active, bytes, at);
+        if (batch.requiresSync()) {
+          log.requireSync(batch.baseOffset(), batch.nextOffset());
+        }
         if (batch.leaderEpoch() > log.epochs.latestEpoch()) {
           log.epochs = log.epochs.with(batch.leaderEpoch(), batch.baseOffset());
         }

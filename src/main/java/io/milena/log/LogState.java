@@ -48,6 +48,13 @@ final class LogState {
   /** Everything below is on disk. */
   volatile long recoveryPoint;
 
+  /**
+   * The range of offsets that holds the newest batches that require a sync; the end is exclusive.
+   */
+  private long syncRequiredFrom;
+
+  private long syncRequiredTo;
+
   volatile PublishedView view;
 
   private LeaderEpochHistory savedEpochs;
@@ -64,6 +71,19 @@ final class LogState {
     this.epochs = loaded.epochs;
     this.savedEpochs = loaded.savedEpochs;
     this.view = newView();
+  }
+
+  /** Records that the given range of offsets holds a batch that requires a sync. */
+  void requireSync(long from, long to) {
+    syncRequiredFrom = recoveryPoint >= syncRequiredTo ? from : Math.min(syncRequiredFrom, from);
+    syncRequiredTo = to;
+  }
+
+  /** See {@link ReplicatedLog#firstOffsetAwaitingSync}. */
+  long firstOffsetAwaitingSync() {
+    return recoveryPoint >= syncRequiredTo
+        ? logEndOffset
+        : Math.min(logEndOffset, Math.max(syncRequiredFrom, recoveryPoint));
   }
 
   /** Shows readers what the log is now. */

@@ -101,6 +101,10 @@ public final class PartitionLog implements ReplicatedLog {
                   state.recoveryPoint(),
                   Math.min(log.logStartOffset, log.logEndOffset),
                   log.logEndOffset);
+      if (loader.report.foundSyncRequired) {
+        // After a crash of the process, such a batch may still be in the page cache only.
+        log.requireSync(log.recoveryPoint, log.logEndOffset);
+      }
       if (loader.report.scannedBytes > 0) {
         log.noteChecked();
       }
@@ -161,6 +165,11 @@ public final class PartitionLog implements ReplicatedLog {
   @Override
   public long recoveryPoint() {
     return log.recoveryPoint;
+  }
+
+  @Override
+  public long firstOffsetAwaitingSync() {
+    return log.firstOffsetAwaitingSync();
   }
 
   /** First offset of the active segment: everything below is in segments that are complete. */

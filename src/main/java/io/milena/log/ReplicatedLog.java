@@ -23,6 +23,15 @@ public interface ReplicatedLog {
   /** Everything below is on disk. */
   long recoveryPoint();
 
+  /**
+   * Returns the offset from which records must not be acknowledged yet, because a batch that
+   * {@linkplain io.milena.log.batch.BatchHeader#requiresSync requires a sync} has not been flushed.
+   * Without such a batch, this is the log end offset.
+   */
+  default long firstOffsetAwaitingSync() {
+    return logEndOffset();
+  }
+
   /** First offset of the first transaction that is open or not replicated yet (LSO). */
   OptionalLong firstUnstableOffset();
 

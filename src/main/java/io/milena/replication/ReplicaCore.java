@@ -70,9 +70,13 @@ public final class ReplicaCore {
     return highWatermark;
   }
 
-  /** Exclusive end of what counts as kept on this node in its durability mode. */
+  /**
+   * Returns the exclusive end of the records that this replica may acknowledge. With {@code
+   * durability=fsync} these are the flushed records. Otherwise they are all records up to the first
+   * unflushed batch that requires a sync.
+   */
   public long keptEndOffset() {
-    return isFsync() ? log.recoveryPoint() : log.logEndOffset();
+    return isFsync() ? log.recoveryPoint() : log.firstOffsetAwaitingSync();
   }
 
   /** Whether acknowledgements wait for the disk. */
@@ -80,9 +84,9 @@ public final class ReplicaCore {
     return config.log().durability() == LogConfig.Durability.FSYNC;
   }
 
-  /** With {@code fsync}: there is something that a flush would make count. */
+  /** Returns whether the log has records that can be acknowledged only after a flush. */
   public boolean awaitsFlush() {
-    return isFsync() && role != ReplicaRole.IDLE && log.recoveryPoint() < log.logEndOffset();
+    return role != ReplicaRole.IDLE && keptEndOffset() < log.logEndOffset();
   }
 
   /** The replica as it is now, to be published. */

@@ -8,6 +8,7 @@ import io.milena.SmallDisk;
 import io.milena.common.Clock;
 import io.milena.log.batch.AppendOrigin;
 import io.milena.log.batch.AppendOutcome;
+import io.milena.log.batch.BatchLayout;
 import io.milena.log.batch.LogConfig;
 import io.milena.log.check.LogCheck;
 import io.milena.log.check.LogCondition;
@@ -65,6 +66,36 @@ class PartitionLogTest {
 
   private AppendOutcome append(int epoch) {
     return log.appendAsLeader(LogFixtures.batch(NOW_MS, 3, 50), epoch, AppendOrigin.CLIENT, NOW_MS);
+  }
+
+  @Test
+  void batchThatRequiresASyncHoldsBackAcknowledgementsUntilItIsFlushed() {
+    append(0);
+    assertThat(log.firstOffsetAwaitingSync()).isEqualTo(3);
+    log.appendAsLeader(batchThatRequiresSync(), 0, AppendOrigin.COORDINATOR, NOW_MS);
+    append(0);
+    assertThat(log.firstOffsetAwaitingSync()).isEqualTo(3);
+
+    log.abandon();
+    open();
+    assertThat(log.firstOffsetAwaitingSync()).as("after a crash of the process").isZero();
+    log.flush(log.logEndOffset());
+    append(0);
+    assertThat(log.firstOffsetAwaitingSync()).isEqualTo(10);
+  }
+
+  @Test
+  void followerFlushesABatchThatRequiresASyncButAClientCannotRequireOne() {
+    log.appendAsFollower(batchThatRequiresSync(), NOW_MS);
+    assertThat(log.firstOffsetAwaitingSync()).isZero();
+    log.flush(1);
+
+    log.appendAsLeader(batchThatRequiresSync(), 0, AppendOrigin.CLIENT, NOW_MS);
+    assertThat(log.firstOffsetAwaitingSync()).isEqualTo(2);
+  }
+
+  private static MemoryRecords batchThatRequiresSync() {
+    return BatchLayout.requireSync(LogFixtures.batch(NOW_MS, 1, 50));
   }
 
   @Test

@@ -62,6 +62,11 @@ public record BatchHeader(
     return (attributes & BatchLayout.CONTROL_FLAG) != 0;
   }
 
+  /** Returns whether a replica must flush this batch before it acknowledges it. */
+  public boolean requiresSync() {
+    return (attributes & BatchLayout.SYNC_REQUIRED_FLAG) != 0;
+  }
+
   boolean hasProducerId() {
     return producerId >= 0;
   }

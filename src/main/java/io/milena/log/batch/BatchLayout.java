@@ -2,6 +2,7 @@ package io.milena.log.batch;
 
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
+import org.apache.kafka.common.record.internal.MemoryRecords;
 
 /**
  * Where the fields of a record batch of format 2 lie, and reads and writes of them in place.
@@ -13,7 +14,8 @@ import java.util.zip.CRC32C;
  * 16 magic                  int8
  * 17 CRC-32C                uint32   of everything from the attributes to the end
  * 21 attributes             int16    0-2 compression, 3 LogAppendTime, 4 transactional,
- *                                    5 control, 6 base timestamp is a delete horizon (KIP-534)
+ *                                    5 control, 6 base timestamp is a delete horizon (KIP-534),
+ *                                    14 sync required (Milena only)
  * 23 last offset delta      int32
  * 27 base timestamp         int64
  * 35 max timestamp          int64
@@ -57,7 +59,25 @@ public final class BatchLayout {
   public static final int CONTROL_FLAG = 0x20;
   static final int DELETE_HORIZON_FLAG = 0x40;
 
+  /**
+   * Marks a batch that every replica must flush before it acknowledges the batch, regardless of the
+   * topic's {@code durability}. The mark is stored in the batch so that it also binds followers,
+   * later leaders and replicas that are added later. Kafka does not use this bit, and clients
+   * ignore it. Only the node itself may set it.
+   */
+  static final int SYNC_REQUIRED_FLAG = 0x4000;
+
   private BatchLayout() {}
+
+  /** Sets {@link #SYNC_REQUIRED_FLAG} in place on every batch, and returns the same records. */
+  public static MemoryRecords requireSync(MemoryRecords records) {
+    ByteBuffer buffer = records.buffer();
+    for (int at = buffer.position(); at < buffer.limit(); at += sizeBytes(buffer, at)) {
+      buffer.putShort(at + ATTRIBUTES, (short) (attributes(buffer, at) | SYNC_REQUIRED_FLAG));
+      rewriteCrc(buffer, at, sizeBytes(buffer, at));
+    }
+    return records;
+  }
 
   public static long baseOffset(ByteBuffer buffer, int position) {
     return buffer.getLong(position + BASE_OFFSET);

@@ -101,7 +101,7 @@ public final class BatchValidator {
       } else {
         content = checkRecords(buffer, position, sizeBytes, faults);
         if (content == null) {
-          mendHeader(buffer, position, sizeBytes, nowMs, faults);
+          mendHeader(buffer, position, sizeBytes, origin, nowMs, faults);
           if (rewritten != null) {
             copy(buffer, position, position + sizeBytes, rewritten);
           }
@@ -304,10 +304,15 @@ public final class BatchValidator {
    * tombstones would go before their time here: it counts no more.
    */
   private void mendHeader(
-      ByteBuffer buffer, int position, int sizeBytes, long nowMs, RecordFaults faults) {
+      ByteBuffer buffer,
+      int position,
+      int sizeBytes,
+      AppendOrigin origin,
+      long nowMs,
+      RecordFaults faults) {
+    int allowed = PRODUCERS_ATTRIBUTES | (origin.isClient() ? 0 : BatchLayout.SYNC_REQUIRED_FLAG);
     int came = BatchLayout.attributes(buffer, position);
-    int attributes =
-        (came & PRODUCERS_ATTRIBUTES) | (logAppendTime ? BatchLayout.LOG_APPEND_TIME_FLAG : 0);
+    int attributes = (came & allowed) | (logAppendTime ? BatchLayout.LOG_APPEND_TIME_FLAG : 0);
     long maxTimestampMs = batchMaxTimestamp(nowMs, faults);
     if (attributes != came || maxTimestampMs != BatchLayout.maxTimestamp(buffer, position)) {
       buffer.putShort(position + BatchLayout.ATTRIBUTES, (short) attributes);

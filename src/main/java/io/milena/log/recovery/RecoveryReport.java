@@ -95,6 +95,7 @@ public record RecoveryReport(
   public static final class Builder {
     public int scannedSegments;
     public long scannedBytes;
+    public boolean foundSyncRequired;
     public long cutBytes;
     public int deletedSegments;
     public int rebuiltIndexes;

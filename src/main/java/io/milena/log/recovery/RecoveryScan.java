@@ -172,6 +172,7 @@ public final class RecoveryScan {
   private void note(Segment segment, BatchHeader batch, ByteBuffer producerBytes)
       throws IOException {
     segment.noteBatch(batch, indexIntervalBytes);
+    report.foundSyncRequired |= batch.requiresSync();
     ProducerReplay.note(producers, segment, producerBytes, 0);
     epochs = epochs.agreeingWith(batch.leaderEpoch(), batch.baseOffset());
     if (batch.leaderEpoch() > epochs.latestEpoch()) {

@@ -451,7 +451,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
 
   /** The log has grown: starts the flush that the topic's settings ask for. */
   private void flush() {
-    if (core.isFsync()) {
+    if (core.isFsync() || core.awaitsFlush()) {
       flushIfAwaited();
     } else if (log.logEndOffset() - log.recoveryPoint() >= config.log().flushMessages()) {
       flushes.want(log.logEndOffset(), environment.io());
@@ -460,7 +460,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
     }
   }
 
-  /** In fsync mode: what is not on disk counts for nothing, here or at the leader. */
+  /** Starts a flush if acknowledgements, here or on the leader, are waiting for one. */
   private void flushIfAwaited() {
     if (core.awaitsFlush()) {
       flushes.want(log.logEndOffset(), environment.flusher());
@@ -469,18 +469,20 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
 
   private void onFlushed(ReplicaCommand.Flushed flushed) {
     boolean wanted = flushes.isWanted();
+    boolean wasAwaited = core.isFsync() || core.keptEndOffset() < log.logEndOffset();
     flushes.onFlushed(flushed.flush());
     if (settling) {
       settling = false;
       environment.checkpointSoon().run();
     }
-    if (core.isFsync()) {
+    if (wasAwaited) {
       core.onLogEnd();
       publish();
       core.acknowledge();
       // Also what was rolled meanwhile, and is not wholly flushed.
       flushIfAwaited();
-    } else if (wanted) {
+    }
+    if (wanted && !core.isFsync() && !flushes.isRunning()) {
       onFlushDue();
     }
   }
