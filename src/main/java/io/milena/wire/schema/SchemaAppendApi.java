@@ -2,6 +2,7 @@ package io.milena.wire.schema;
 
 import io.milena.log.batch.AppendOrigin;
 import io.milena.log.batch.AppendOutcome;
+import io.milena.log.batch.BatchLayout;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaDirectory;
 import io.milena.replication.ReplicaRole;
@@ -26,7 +27,8 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
  * </pre>
  *
  * <p>The error is OFFSET_OUT_OF_RANGE where the log ends elsewhere: read up to there, and decide
- * anew. After NONE every in-sync replica has the records.
+ * anew. After NONE every in-sync replica has flushed the records. Otherwise a power failure could
+ * cause a schema ID to be assigned again while durable records still refer to it.
  */
 final class SchemaAppendApi implements PrivateApi {
 
@@ -116,7 +118,11 @@ final class SchemaAppendApi implements PrivateApi {
     }
     return replica
         .append(
-            records, view.leaderEpoch(), AppendOrigin.COORDINATOR, ALL_IN_SYNC_REPLICAS, TIMEOUT_MS)
+            BatchLayout.requireSync(records),
+            view.leaderEpoch(),
+            AppendOrigin.COORDINATOR,
+            ALL_IN_SYNC_REPLICAS,
+            TIMEOUT_MS)
         .thenApply(outcome ->
             switch (outcome) {
               case AppendOutcome.Appended done ->
