@@ -23,16 +23,22 @@ public final class Effects {
    * @param appendId to report the outcome with
    * @param records to be written together, all or none
    * @param producer within whose transaction they are written, if in one
+   * @param requiresSync whether every in-sync replica must flush the records before the append
+   *     completes
    */
   public record Append(
-      long appendId, List<CoordinatorRecord> records, @Nullable Producer producer) {}
+      long appendId,
+      List<CoordinatorRecord> records,
+      @Nullable Producer producer,
+      boolean requiresSync) {}
 
   /**
    * A transactional producer in one of its epochs.
    *
    * @param verification says which of its transactions, where all have the same epoch; else 0
+   * @param isDurable whether its transaction must survive a power failure
    */
-  public record Producer(long id, short epoch, long verification) {}
+  public record Producer(long id, short epoch, long verification, boolean isDurable) {}
 
   /**
    * @param requestId of the request that is answered
@@ -63,7 +69,14 @@ public final class Effects {
   /** Has records written within a producer's transaction, if there is one. */
   public void append(
       long appendId, List<? extends CoordinatorRecord> records, @Nullable Producer producer) {
-    appends.add(new Append(appendId, List.copyOf(records), producer));
+    appends.add(
+        new Append(
+            appendId, List.copyOf(records), producer, producer != null && producer.isDurable()));
+  }
+
+  /** Appends a record, which every in-sync replica also flushes if {@code requiresSync} is true. */
+  public void append(long appendId, CoordinatorRecord record, boolean requiresSync) {
+    appends.add(new Append(appendId, List.of(record), null, requiresSync));
   }
 
   /** Answers a request, unless it is {@link #NOBODY}'s. */

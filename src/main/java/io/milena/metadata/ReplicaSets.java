@@ -1,6 +1,5 @@
 package io.milena.metadata;
 
-import io.milena.metadata.config.ConfigDefinitions;
 import io.milena.metadata.config.EffectiveConfigs;
 import io.milena.metadata.config.MinimumBySet;
 import io.milena.metadata.image.ClusterFeatures;
@@ -109,20 +108,9 @@ public final class ReplicaSets {
    * meant.
    */
   static Set<Integer> durableSets(MetadataImage image, NodeImage node) {
-    Map<String, String> nodeConfig =
-        Map.of(
-            "node.id",
-            Integer.toString(node.id()),
-            ConfigDefinitions.LOG_DURABILITY,
-            node.fsyncByDefault()
-                ? ConfigDefinitions.DURABILITY_FSYNC
-                : ConfigDefinitions.DURABILITY_REPLICATED);
     Set<Integer> durable = new HashSet<>(image.replicaSets().keySet());
     for (TopicImage topic : image.topicsById().values()) {
-      String durability =
-          EffectiveConfigs.effectiveTopicValue(
-              image, nodeConfig, topic.name(), ConfigDefinitions.DURABILITY);
-      if (!ConfigDefinitions.DURABILITY_FSYNC.equals(durability)) {
+      if (!EffectiveConfigs.isFsync(image, node, topic.name())) {
         topic.partitions().forEach(partition -> durable.remove(partition.replicaSetId()));
       }
     }

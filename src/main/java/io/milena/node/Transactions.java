@@ -3,7 +3,9 @@ package io.milena.node;
 import io.milena.common.Clock;
 import io.milena.group.actor.GroupCoordinator;
 import io.milena.metadata.command.MetadataService;
+import io.milena.metadata.config.EffectiveConfigs;
 import io.milena.replication.ReplicaDirectory;
+import io.milena.transaction.FsyncTopics;
 import io.milena.transaction.TransactionConfig;
 import io.milena.transaction.TransactionKind;
 import io.milena.transaction.actor.ProducerIds;
@@ -45,6 +47,20 @@ record Transactions(
     PrivateApi report,
     PeerCalls peers) {
 
+  private static FsyncTopics fsyncTopics(MetadataService metadata) {
+    return new FsyncTopics() {
+      @Override
+      public boolean contains(String topic) {
+        return EffectiveConfigs.isFsyncOnAnyNode(metadata.image(), topic);
+      }
+
+      @Override
+      public boolean isEmpty() {
+        return !EffectiveConfigs.isFsyncConfigured(metadata.image());
+      }
+    };
+  }
+
   static Transactions of(
       int nodeId,
       TransactionConfig config,
@@ -61,12 +77,12 @@ record Transactions(
     TransactionCoordinator coordinator =
         new TransactionCoordinator(
             nodeId,
-            new TransactionKind(config, sender::send),
+            new TransactionKind(config, fsyncTopics(metadata), sender::send),
             replicas,
             metadata,
             clock,
             producerIds);
-    TransactionGate gate = new CoordinatorGate(nodeId, coordinator, peers);
+    CoordinatorGate gate = new CoordinatorGate(nodeId, coordinator, peers);
     OffsetCommits commits = new OffsetCommits(metadata);
     TransactionalClients clients = new TransactionalClients();
     return new Transactions(

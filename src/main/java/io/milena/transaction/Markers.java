@@ -9,11 +9,13 @@ import org.apache.kafka.common.TopicPartition;
  * there still are.
  *
  * @param version of transactions that the producer speaks
+ * @param requiresSync whether the partitions must flush the markers
  */
 public record Markers(
     long producerId,
     short producerEpoch,
     short version,
     boolean committed,
-    Set<TopicPartition> partitions)
+    Set<TopicPartition> partitions,
+    boolean requiresSync)
     implements Errand {}

@@ -10,8 +10,8 @@ import io.milena.coordinator.Notice;
 import io.milena.coordinator.WriteErrors;
 import io.milena.transaction.TransactionRules.Verdict;
 import java.util.ArrayDeque;
-import java.util.List;
 import java.util.Optional;
+import org.apache.kafka.common.message.AddPartitionsToTxnResponseData.AddPartitionsToTxnResult;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.protocol.Message;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +22,10 @@ import org.jspecify.annotations.Nullable;
  * <p>A transaction is decided when its decision is replicated: partitions are told only after that.
  * Requests that Kafka answers with CONCURRENT_TRANSACTIONS, because the last transaction is still
  * being ended, wait for that here for a moment: clients would back off for longer than it takes.
+ *
+ * <p>A transaction is <em>durable</em> if it includes a topic with {@code durability=fsync}. Its
+ * state, its markers and the offsets that it commits are then flushed by all in-sync replicas, so
+ * it survives a power failure of the whole cluster. Other transactions cause no flushes.
  */
 public final class Transaction implements Coordinated {
 
@@ -55,6 +59,7 @@ public final class Transaction implements Coordinated {
 
   private final String transactionalId;
   private final TransactionConfig config;
+  private final FsyncTopics fsyncTopics;
   private final ArrayDeque<Waiting> waiting = new ArrayDeque<>(0);
 
   /** As the log has it; null for an id of which nothing is known. */
@@ -71,14 +76,21 @@ public final class Transaction implements Coordinated {
 
   private boolean markersWritten;
 
+  /**
+   * Whether the previous transaction included an fsync topic. The next one is then durable from its
+   * start, because a producer can commit offsets before its first batch has added such a topic.
+   */
+  private boolean previousIncludedFsyncTopic;
+
   /** Monotonic times; {@link #NEVER} for none. */
   private long retryAtMs = NEVER;
 
   private long abortAtMs = NEVER;
 
-  public Transaction(String transactionalId, TransactionConfig config) {
+  public Transaction(String transactionalId, TransactionConfig config, FsyncTopics fsyncTopics) {
     this.transactionalId = transactionalId;
     this.config = config;
+    this.fsyncTopics = fsyncTopics;
   }
 
   @Override
@@ -198,12 +210,39 @@ public final class Transaction implements Coordinated {
       @Nullable Message answer,
       Effects out) {
     write = new Write(nextAppendId++, next, requestId, request, answer);
-    out.append(
-        write.appendId(),
-        List.of(
-            next == null
-                ? new TransactionRecord.Forgotten(transactionalId)
-                : new TransactionRecord.Stored(transactionalId, next)));
+    if (next == null) {
+      out.append(write.appendId(), new TransactionRecord.Forgotten(transactionalId), false);
+    } else {
+      // If a power failure undid a new epoch, a second producer could be given the same one.
+      boolean startsEpoch = next.state() == TransactionState.EMPTY && !fsyncTopics.isEmpty();
+      out.append(
+          write.appendId(),
+          new TransactionRecord.Stored(transactionalId, next),
+          startsEpoch || isDurable(next));
+    }
+  }
+
+  /**
+   * Returns whether a state belongs to a durable transaction in progress. A completed state has no
+   * partitions and needs no flush: if it is lost, the markers are written again.
+   */
+  private boolean isDurable(TransactionMetadata it) {
+    return !it.partitions().isEmpty() && (previousIncludedFsyncTopic || includesFsyncTopic(it));
+  }
+
+  private boolean includesFsyncTopic(TransactionMetadata it) {
+    return it.partitions().stream().anyMatch(each -> fsyncTopics.contains(each.topic()));
+  }
+
+  /**
+   * Returns whether a commit must not be acknowledged until its markers are written. This is the
+   * case if a durable transaction also has partitions that are flushed only with the marker.
+   */
+  private boolean commitAwaitsMarkers(@Nullable TransactionMetadata it) {
+    return it != null
+        && it.state() == TransactionState.PREPARE_COMMIT
+        && includesFsyncTopic(it)
+        && !it.partitions().stream().allMatch(each -> fsyncTopics.contains(each.topic()));
   }
 
   // ---- what happens by itself
@@ -245,6 +284,7 @@ public final class Transaction implements Coordinated {
 
   private void tellPartitions(TransactionMetadata it, Moment now, Effects out) {
     if (markersWritten || it.partitions().isEmpty()) {
+      previousIncludedFsyncTopic = includesFsyncTopic(it);
       write(it.completed(now.wallClockMs()), out);
     } else if (markers == null) {
       markers =
@@ -253,7 +293,8 @@ public final class Transaction implements Coordinated {
               it.producerEpoch(),
               it.version(),
               it.state() == TransactionState.PREPARE_COMMIT,
-              it.partitions());
+              it.partitions(),
+              isDurable(it));
       out.send(markers);
     }
   }
@@ -329,10 +370,18 @@ public final class Transaction implements Coordinated {
     if (write != null || isUncertain) {
       return false;
     }
+    if (request instanceof TransactionRequest.End && commitAwaitsMarkers(stored)) {
+      return false;
+    }
     switch (decide(request, now.wallClockMs())) {
-      case Verdict.Answer(Message response) -> out.reply(requestId, response);
-      case Verdict.Store(TransactionMetadata next, Message response) ->
-          write(next, requestId, request, response, out);
+      case Verdict.Answer(Message response) -> out.reply(requestId, tagged(response, stored));
+      case Verdict.Store(TransactionMetadata next, Message response) -> {
+        if (commitAwaitsMarkers(next)) {
+          write(next, out);
+          return false; // Once the transaction is complete, the request is handled like a retry.
+        }
+        write(next, requestId, request, tagged(response, next), out);
+      }
       case Verdict.EndFirst(TransactionMetadata next) -> {
         write(next, out);
         return false;
@@ -342,6 +391,13 @@ public final class Transaction implements Coordinated {
       }
     }
     return true;
+  }
+
+  /** Tags a response to AddPartitionsToTxn, so that the group coordinator flushes the offsets. */
+  private Message tagged(Message response, @Nullable TransactionMetadata it) {
+    return response instanceof AddPartitionsToTxnResult && it != null && isDurable(it)
+        ? DurabilityTag.set(response)
+        : response;
   }
 
   private Verdict decide(TransactionRequest<?> request, long nowMs) {

@@ -16,11 +16,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * Transactional ids, kept in {@code __transaction_state}.
  *
+ * @param fsyncTopics the topics that make a transaction durable
  * @param markers tells partitions how a transaction ended, given the coordinator's epoch: see
  *     {@link CoordinatorKind#run}
  */
 public record TransactionKind(
-    TransactionConfig config, BiFunction<Markers, Integer, CompletableFuture<Void>> markers)
+    TransactionConfig config,
+    FsyncTopics fsyncTopics,
+    BiFunction<Markers, Integer, CompletableFuture<Void>> markers)
     implements CoordinatorKind {
 
   /** How long a write may wait for the in-sync replicas; then it is tried again. */
@@ -49,7 +52,7 @@ public record TransactionKind(
 
   @Override
   public Coordinated create(String transactionalId) {
-    return new Transaction(transactionalId, config);
+    return new Transaction(transactionalId, config, fsyncTopics);
   }
 
   @Override

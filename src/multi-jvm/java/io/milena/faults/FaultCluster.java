@@ -51,12 +51,16 @@ final class FaultCluster implements AutoCloseable {
     /** The file system of the temporary directory, whose flushes cost what they cost. */
     REAL,
     /** A small file system each, where mounting one is allowed. */
-    SMALL
+    SMALL,
+    /** A {@link LoopDisk} each, where mounting one is allowed. */
+    LOOP
   }
 
   private final ClusterNetwork network;
   private final Map<Integer, NodeProcess> nodes = new TreeMap<>();
   private final Map<Integer, SmallDisk> disks = new HashMap<>();
+  private final List<LoopDisk> loopDisks = new ArrayList<>();
+  private String whyNoPowerCuts = "";
 
   /** By the time at which they joined: the oldest member of the Akka cluster first. */
   private final List<Integer> oldestFirst = new ArrayList<>();
@@ -84,6 +88,14 @@ final class FaultCluster implements AutoCloseable {
           kind.disks() == Disks.SMALL ? SmallDisk.mount(data, DISK_SIZE) : Optional.empty();
       if (disk.isPresent()) {
         disks.put(id, disk.get());
+      }
+      if (kind.disks() == Disks.LOOP) {
+        try {
+          loopDisks.add(LoopDisk.mount(data));
+          data = data.resolve("data");
+        } catch (IOException notAllowed) {
+          whyNoPowerCuts = notAllowed.getMessage();
+        }
       }
       NodeProcess.Place place = network.place(id);
       List<String> settings = settings(id, kind.size());
@@ -207,6 +219,35 @@ final class FaultCluster implements AutoCloseable {
       TimeUnit.NANOSECONDS.sleep(howLong.toNanos());
     } finally {
       node(id).resume();
+    }
+  }
+
+  /** Returns why {@link #cutPower} is not available on this machine, or an empty string. */
+  String whyNoPowerCuts() {
+    return whyNoPowerCuts;
+  }
+
+  /** Stops all nodes at the same moment, and discards everything that they have not flushed. */
+  void cutPower() throws Exception {
+    for (NodeProcess node : nodes.values()) {
+      node.pause();
+    }
+    for (LoopDisk disk : loopDisks) {
+      disk.cutPower();
+    }
+    for (NodeProcess node : nodes.values()) {
+      node.kill();
+    }
+  }
+
+  /** Mounts the disks again. The nodes are not started. */
+  void restorePower() throws Exception {
+    for (LoopDisk disk : loopDisks) {
+      disk.restorePower();
+    }
+    for (NodeProcess node : nodes.values()) {
+      // A real power failure changes the kernel's boot ID, by which a node detects it.
+      Files.writeString(node.data().resolve("partitions/.boot-id"), "before the power failure");
     }
   }
 
@@ -492,6 +533,9 @@ final class FaultCluster implements AutoCloseable {
         node.close();
       }
       for (SmallDisk disk : disks.values()) {
+        disk.close();
+      }
+      for (LoopDisk disk : loopDisks) {
         disk.close();
       }
       network.close();

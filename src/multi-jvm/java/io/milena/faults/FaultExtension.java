@@ -64,6 +64,11 @@ final class FaultExtension implements BeforeEachCallback, AfterEachCallback, Aft
     assumeTrue(reason.isEmpty(), reason);
   }
 
+  /** Skips the case where loop devices cannot be mounted. */
+  void assumePowerCuts() {
+    assumeTrue(cluster.whyNoPowerCuts().isEmpty(), cluster.whyNoPowerCuts());
+  }
+
   /** The disk of a node; skips the case where there is none. */
   SmallDisk assumeSmallDisk(int node) {
     return cluster

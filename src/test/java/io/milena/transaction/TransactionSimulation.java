@@ -35,6 +35,9 @@ import org.jspecify.annotations.Nullable;
  * The real {@link Transaction} and the real {@link ProducerStates} of some partitions. Messages are
  * lost, late and doubled; the coordinator crashes between any two steps, and loses what was not
  * replicated; its writes fail, or seem to; producers crash, and others begin while they live.
+ *
+ * <p>With odd seeds the partitions have {@code durability=fsync}, and each crash of the coordinator
+ * is a power failure that also loses the replicated records that were not flushed.
  */
 final class TransactionSimulation {
 
@@ -50,19 +53,23 @@ final class TransactionSimulation {
 
   private static final long DELIVERY_TIMEOUT_MS = 1_500;
 
-  /** What is planted in the partitions. */
+  /** A planted bug. */
   enum Bug {
     NONE,
     /** They let transactions begin that their coordinator does not know of. */
     UNVERIFIED,
     /** Of several batches that come at a transaction's beginning, any may be the first. */
-    UNORDERED
+    UNORDERED,
+    /** The coordinator does not flush the state of transactions on fsync topics. */
+    UNSYNCED
   }
 
   private record Event(long atMs, long order, Runnable action) {}
 
   private final Random random;
   private final Bug bug;
+  private final boolean hasPowerFailures;
+  private final FsyncTopics fsyncTopics;
   private final PriorityQueue<Event> events =
       new PriorityQueue<>(
           java.util.Comparator.comparingLong(Event::atMs).thenComparingLong(Event::order));
@@ -83,6 +90,19 @@ final class TransactionSimulation {
   TransactionSimulation(long seed, Bug bug) {
     this.random = new Random(seed);
     this.bug = bug;
+    this.hasPowerFailures = (seed & 1) == 1;
+    this.fsyncTopics =
+        new FsyncTopics() {
+          @Override
+          public boolean contains(String topic) {
+            return !isEmpty();
+          }
+
+          @Override
+          public boolean isEmpty() {
+            return !hasPowerFailures || bug == Bug.UNSYNCED;
+          }
+        };
     for (int i = 0; i < PARTITIONS; i++) {
       partitions.add(new Partition(new TopicPartition("p", i)));
     }
@@ -183,7 +203,7 @@ final class TransactionSimulation {
 
     private boolean isLetIn(@Nullable AppendOutcome refusal, AppendOrigin origin) {
       return switch (bug) {
-        case NONE -> false;
+        case NONE, UNSYNCED -> false;
         case UNVERIFIED -> refusal instanceof AppendOutcome.Unverified;
         case UNORDERED ->
             origin.verification() != 0
@@ -215,7 +235,10 @@ final class TransactionSimulation {
 
   private final class Coordinator {
     private final List<TransactionRecord> log = new ArrayList<>();
-    private int replicated;
+
+    /** The number of records that survive any crash. */
+    private int safe;
+
     private int epoch;
     private @Nullable Transaction core;
     private final Map<Long, Consumer<Message>> waiting = new HashMap<>();
@@ -224,8 +247,8 @@ final class TransactionSimulation {
     void start() {
       epoch++;
       waiting.clear();
-      replicated = log.size();
-      Transaction fresh = new Transaction(ID, TransactionConfig.DEFAULT);
+      safe = log.size();
+      Transaction fresh = new Transaction(ID, TransactionConfig.DEFAULT, fsyncTopics);
       log.forEach(fresh::replay);
       core = fresh;
       run(fresh.resume(now()));
@@ -234,7 +257,7 @@ final class TransactionSimulation {
     void maybeCrash() {
       if (nowMs < FAULTS_UNTIL_MS) {
         core = null;
-        while (log.size() > replicated && random.nextBoolean()) {
+        while (log.size() > safe && random.nextBoolean()) {
           log.removeLast();
         }
         after(random.nextInt(500), this::start);
@@ -280,6 +303,7 @@ final class TransactionSimulation {
     }
 
     private void append(Effects.Append append) {
+      require(hasPowerFailures || !append.requiresSync(), "default topics caused a flush");
       int life = epoch;
       Errors error =
           faulty(4)
@@ -294,7 +318,9 @@ final class TransactionSimulation {
           () -> {
             Transaction alive = core;
             if (alive != null && epoch == life) {
-              replicated = error == Errors.NONE ? end : replicated;
+              if (error == Errors.NONE && (append.requiresSync() || !hasPowerFailures)) {
+                safe = end;
+              }
               run(alive.appended(append.appendId(), error, now()));
             }
           });

@@ -58,6 +58,8 @@ final class WorkerSettings {
     all.putAll(group.storage());
     Stream.of("config", "offset", "status")
         .forEach(store -> all.put(store + ".storage.replication.factor", "-1"));
+    // Pipelines change rarely, so they can always be made to survive a power failure.
+    all.put("config.storage.durability", "fsync");
     all.put("offset.storage.partitions", "3");
     all.put("status.storage.partitions", "1");
     all.put("exactly.once.source.support", "enabled");

@@ -9,6 +9,7 @@ import io.milena.coordinator.Moment;
 import io.milena.coordinator.Notice;
 import io.milena.log.batch.AppendOrigin;
 import io.milena.log.batch.AppendOutcome;
+import io.milena.log.batch.BatchLayout;
 import io.milena.log.segment.FileRegion;
 import io.milena.log.segment.LogView;
 import io.milena.log.segment.RegionReader;
@@ -99,11 +100,13 @@ final class CoordinatorLog {
       batch[i] = new SimpleRecord(timestampMs, kind.encodeKey(record), kind.encodeValue(record));
     }
     Effects.Producer producer = append.producer();
-    return append(
+    MemoryRecords encoded =
         producer == null
             ? MemoryRecords.withRecords(Compression.NONE, batch)
             : MemoryRecords.withTransactionalRecords(
-                Compression.NONE, producer.id(), producer.epoch(), ANY_SEQUENCE, batch),
+                Compression.NONE, producer.id(), producer.epoch(), ANY_SEQUENCE, batch);
+    return append(
+        append.requiresSync() ? BatchLayout.requireSync(encoded) : encoded,
         producer == null ? AppendOrigin.COORDINATOR : AppendOrigin.within(producer.verification()));
   }
 

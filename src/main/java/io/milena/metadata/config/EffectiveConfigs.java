@@ -3,6 +3,7 @@ package io.milena.metadata.config;
 import io.milena.metadata.config.EffectiveConfig.Synonym;
 import io.milena.metadata.config.TopicConfigDefinitions.NodeSynonym;
 import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.NodeImage;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -56,6 +57,43 @@ public final class EffectiveConfigs {
     return override != null || key == null
         ? override
         : inherited(key, nodePlaces(image, staticNodeConfig));
+  }
+
+  /**
+   * Returns whether a topic has {@code durability=fsync} on a node, according to the default that
+   * the node reported when it registered.
+   */
+  public static boolean isFsync(MetadataImage image, NodeImage node, String topic) {
+    Map<String, String> nodeConfig =
+        Map.of(
+            "node.id",
+            Integer.toString(node.id()),
+            ConfigDefinitions.LOG_DURABILITY,
+            node.fsyncByDefault()
+                ? ConfigDefinitions.DURABILITY_FSYNC
+                : ConfigDefinitions.DURABILITY_REPLICATED);
+    return ConfigDefinitions.DURABILITY_FSYNC.equals(
+        effectiveTopicValue(image, nodeConfig, topic, ConfigDefinitions.DURABILITY));
+  }
+
+  /** Returns whether a topic has {@code durability=fsync} on at least one registered node. */
+  public static boolean isFsyncOnAnyNode(MetadataImage image, String topic) {
+    for (NodeImage node : image.nodes().values()) {
+      if (isFsync(image, node, topic)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Returns whether any topic, node or cluster default selects {@code durability=fsync}. */
+  public static boolean isFsyncConfigured(MetadataImage image) {
+    String fsync = ConfigDefinitions.DURABILITY_FSYNC;
+    return image.nodes().values().stream().anyMatch(NodeImage::fsyncByDefault)
+        || image.configs().values().stream()
+            .anyMatch(overrides ->
+                fsync.equals(overrides.get(ConfigDefinitions.DURABILITY))
+                    || fsync.equals(overrides.get(ConfigDefinitions.LOG_DURABILITY)));
   }
 
   /** One node configuration as it holds on this node, or null where it has no value. */

@@ -1,13 +1,13 @@
 package io.milena.wire.handler.transactions;
 
 import io.milena.metadata.image.ReplicaSetImage;
+import io.milena.transaction.DurabilityTag;
 import io.milena.transaction.TransactionRequest;
 import io.milena.transaction.actor.TransactionCoordinator;
 import io.milena.wire.peer.GatheredCalls;
 import io.milena.wire.peer.PeerCalls;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -23,6 +23,7 @@ import org.apache.kafka.common.message.AddPartitionsToTxnResponseData;
 import org.apache.kafka.common.message.AddPartitionsToTxnResponseData.AddPartitionsToTxnResult;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Asks the transaction coordinator, wherever it is, about partitions in which a transaction is to
@@ -51,17 +52,33 @@ public final class CoordinatorGate implements TransactionGate {
   }
 
   private record Entry(
-      Producer producer, TopicPartition partition, CompletableFuture<Errors> answer) {}
+      Producer producer, TopicPartition partition, CompletableFuture<Result> answer) {}
+
+  /**
+   * The coordinator's response for one partition.
+   *
+   * @param isDurable whether the transaction must survive a power failure
+   */
+  record Result(Errors error, boolean isDurable) {
+    Result(Errors error) {
+      this(error, false);
+    }
+  }
 
   @Override
   public CompletionStage<Errors> enter(Producer producer, TopicPartition partition) {
+    return verify(producer, partition).thenApply(Result::error);
+  }
+
+  /** Works like {@link #enter}, and also returns whether the transaction is durable. */
+  CompletionStage<Result> verify(Producer producer, TopicPartition partition) {
     Entry entry = new Entry(producer, partition, new CompletableFuture<>());
     int index = coordinator.topic().partitionOf(producer.transactionalId());
     int leader = index < 0 ? ReplicaSetImage.NO_LEADER : coordinator.topic().leaderOf(index);
     if (leader == nodeId) {
       here.ask(producer, entry);
     } else if (leader == ReplicaSetImage.NO_LEADER) {
-      entry.answer().complete(Errors.COORDINATOR_NOT_AVAILABLE);
+      entry.answer().complete(new Result(Errors.COORDINATOR_NOT_AVAILABLE));
     } else {
       elsewhere.ask(leader, entry);
     }
@@ -80,10 +97,7 @@ public final class CoordinatorGate implements TransactionGate {
                 partitions,
                 !producer.adds(),
                 (short) 2))
-        .thenAccept(result -> {
-          Map<TopicPartition, Errors> errors = errors(result);
-          entries.forEach(entry -> answer(entry, errors));
-        });
+        .thenAccept(result -> entries.forEach(entry -> complete(entry, result)));
   }
 
   private CompletionStage<?> askNode(int node, List<Entry> entries) {
@@ -109,7 +123,8 @@ public final class CoordinatorGate implements TransactionGate {
       }
       if (!request.transactions().add(transaction)) {
         // The id has another producer by now, which is asked about first: the client asks again.
-        ofProducer.forEach(entry -> entry.answer().complete(Errors.CONCURRENT_TRANSACTIONS));
+        ofProducer.forEach(
+            entry -> entry.answer().complete(new Result(Errors.CONCURRENT_TRANSACTIONS)));
       }
     });
     return peers
@@ -128,26 +143,22 @@ public final class CoordinatorGate implements TransactionGate {
                 failure == null
                     ? response.resultsByTransaction().find(entry.producer().transactionalId())
                     : null;
-            answer(entry, result == null ? Map.of() : errors(result));
+            complete(entry, result);
           }
         });
   }
 
-  private static void answer(Entry entry, Map<TopicPartition, Errors> errors) {
-    entry.answer().complete(errors.getOrDefault(entry.partition(), Errors.NETWORK_EXCEPTION));
-  }
-
-  private static Map<TopicPartition, Errors> errors(AddPartitionsToTxnResult result) {
-    Map<TopicPartition, Errors> errors = new HashMap<>();
-    result
-        .topicResults()
-        .forEach(topic ->
-            topic
-                .resultsByPartition()
-                .forEach(each ->
-                    errors.put(
-                        new TopicPartition(topic.name(), each.partitionIndex()),
-                        Errors.forCode(each.partitionErrorCode()))));
-    return errors;
+  /** Completes an entry from the result for its transaction, which is null if the call failed. */
+  private static void complete(Entry entry, @Nullable AddPartitionsToTxnResult result) {
+    var topic = result == null ? null : result.topicResults().find(entry.partition().topic());
+    var partition =
+        topic == null ? null : topic.resultsByPartition().find(entry.partition().partition());
+    entry
+        .answer()
+        .complete(
+            result == null || partition == null
+                ? new Result(Errors.NETWORK_EXCEPTION)
+                : new Result(
+                    Errors.forCode(partition.partitionErrorCode()), DurabilityTag.isSet(result)));
   }
 }

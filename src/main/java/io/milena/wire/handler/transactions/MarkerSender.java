@@ -5,6 +5,7 @@ import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
+import io.milena.transaction.DurabilityTag;
 import io.milena.transaction.Markers;
 import io.milena.wire.peer.GatheredCalls;
 import io.milena.wire.peer.PeerCalls;
@@ -76,7 +77,8 @@ public final class MarkerSender {
                 markers.producerEpoch(),
                 markers.version(),
                 coordinatorEpoch,
-                markers.committed()),
+                markers.committed(),
+                markers.requiresSync()),
             ConcurrentHashMap.newKeySet());
     sending.left.addAll(markers.partitions());
     sending.attempt();
@@ -159,16 +161,15 @@ public final class MarkerSender {
             .partitionIndexes()
             .add(each.partition());
       }
-      request
-          .markers()
-          .add(
-              new WritableTxnMarker()
-                  .setProducerId(marker.producerId())
-                  .setProducerEpoch(marker.producerEpoch())
-                  .setTransactionVersion((byte) marker.version())
-                  .setCoordinatorEpoch(marker.coordinatorEpoch())
-                  .setTransactionResult(marker.committed())
-                  .setTopics(List.copyOf(topics.values())));
+      WritableTxnMarker entry =
+          new WritableTxnMarker()
+              .setProducerId(marker.producerId())
+              .setProducerEpoch(marker.producerEpoch())
+              .setTransactionVersion((byte) marker.version())
+              .setCoordinatorEpoch(marker.coordinatorEpoch())
+              .setTransactionResult(marker.committed())
+              .setTopics(List.copyOf(topics.values()));
+      request.markers().add(marker.requiresSync() ? DurabilityTag.set(entry) : entry);
     }
     return peers
         .call(

@@ -43,13 +43,13 @@ public final class TxnOffsetCommitHandler implements ApiHandler {
 
   private final GroupCoordinator groups;
   private final OffsetCommits commits;
-  private final TransactionGate gate;
+  private final CoordinatorGate gate;
   private final ReplicaDirectory replicas;
 
   public TxnOffsetCommitHandler(
       GroupCoordinator groups,
       OffsetCommits commits,
-      TransactionGate gate,
+      CoordinatorGate gate,
       ReplicaDirectory replicas) {
     this.groups = groups;
     this.commits = commits;
@@ -109,17 +109,20 @@ public final class TxnOffsetCommitHandler implements ApiHandler {
             request.transactionalId(), request.producerId(), request.producerEpoch(), adds);
     return expected
         .thenCompose(verification ->
-            gate.enter(producer, partition)
-                .thenCompose(error ->
-                    error == Errors.NONE
+            gate.verify(producer, partition)
+                .thenCompose(verified ->
+                    verified.error() == Errors.NONE
                         ? groups.ask(
                             new GroupRequest.CommitOffsets(
                                 commit,
                                 OFFSET_COMMIT_VERSION,
                                 new Effects.Producer(
-                                    producer.id(), producer.epoch(), verification)))
+                                    producer.id(),
+                                    producer.epoch(),
+                                    verification,
+                                    verified.isDurable())))
                         : CompletableFuture.completedFuture(
-                            refusal(commit, toClient(error, version)))))
+                            refusal(commit, toClient(verified.error(), version)))))
         .exceptionally(_ -> refusal(commit, Errors.NOT_COORDINATOR));
   }
 

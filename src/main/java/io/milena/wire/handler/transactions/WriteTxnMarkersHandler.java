@@ -1,6 +1,7 @@
 package io.milena.wire.handler.transactions;
 
 import io.milena.coordinator.actor.TransactionMarker;
+import io.milena.transaction.DurabilityTag;
 import io.milena.wire.handler.ApiHandler;
 import io.milena.wire.handler.RequestContext;
 import io.milena.wire.handler.Stages;
@@ -62,7 +63,8 @@ public final class WriteTxnMarkersHandler implements ApiHandler {
               each.producerEpoch(),
               each.transactionVersion(),
               each.coordinatorEpoch(),
-              each.transactionResult());
+              each.transactionResult(),
+              DurabilityTag.isSet(each));
       WritableTxnMarkerResult result =
           new WritableTxnMarkerResult().setProducerId(each.producerId());
       response.markers().add(result);
