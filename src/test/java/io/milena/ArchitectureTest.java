@@ -47,7 +47,7 @@ class ArchitectureTest {
   static final ArchRule dependenciesPointUpTheTable =
       layeredArchitecture()
           .consideringOnlyDependenciesInLayers()
-          .withOptionalLayers(true)
+          .ensureAllClassesAreContainedInArchitecture()
           .layer("common")
           .definedBy("io.milena.common")
           .layer("notation")
@@ -68,6 +68,8 @@ class ArchitectureTest {
           .definedBy("io.milena.coordinator")
           .layer("group")
           .definedBy("io.milena.group")
+          .layer("transaction")
+          .definedBy("io.milena.transaction")
           .layer("journal")
           .definedBy("io.milena.journal")
           .layer("actors")
@@ -75,7 +77,8 @@ class ArchitectureTest {
               "io.milena.metadata.actor",
               "io.milena.replication.actor..",
               "io.milena.coordinator.actor",
-              "io.milena.group.actor")
+              "io.milena.group.actor",
+              "io.milena.transaction.actor")
           .layer("cluster")
           .definedBy("io.milena.cluster..", "io.milena.monitor")
           .layer("schema")
@@ -90,6 +93,10 @@ class ArchitectureTest {
           .definedBy("io.milena.node..")
           .layer("cli")
           .definedBy("io.milena.cli..")
+          .whereLayer("common")
+          .mayNotAccessAnyLayer()
+          .whereLayer("log")
+          .mayOnlyAccessLayers("common", "files")
           .whereLayer("files")
           .mayNotAccessAnyLayer()
           .whereLayer("files")
@@ -123,8 +130,11 @@ class ArchitectureTest {
           .mayOnlyBeAccessedByLayers("actors", "cluster", "edges", "node", "cli")
           .whereLayer("group")
           .mayOnlyBeAccessedByLayers("actors", "cluster", "edges", "node", "cli")
+          .whereLayer("transaction")
+          .mayOnlyBeAccessedByLayers("actors", "cluster", "edges", "node", "cli")
           .whereLayer("coordinator")
-          .mayOnlyBeAccessedByLayers("group", "actors", "cluster", "edges", "node", "cli")
+          .mayOnlyBeAccessedByLayers(
+              "group", "transaction", "actors", "cluster", "edges", "node", "cli")
           .whereLayer("raft")
           .mayOnlyBeAccessedByLayers(
               "metadata", "journal", "actors", "cluster", "edges", "node", "cli");
@@ -154,6 +164,7 @@ class ArchitectureTest {
               "io.milena.replication",
               "io.milena.coordinator",
               "io.milena.group",
+              "io.milena.transaction",
               "io.milena.schema")
           .should()
           .dependOnClassesThat()
@@ -170,6 +181,7 @@ class ArchitectureTest {
               "io.milena.coordinator",
               "io.milena.quota",
               "io.milena.group",
+              "io.milena.transaction",
               "io.milena.monitor",
               "io.milena.schema..")
           .should()
