@@ -2,6 +2,7 @@ package io.milena.metadata;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.Seeds;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataCommand.ConfigChange;
 import io.milena.metadata.command.MetadataCommand.MorePartitions;
@@ -33,13 +34,13 @@ import org.junit.jupiter.api.Test;
  */
 class MetadataPropertyTest {
 
-  private static final int SEEDS = 150;
+  private static final List<Long> SEEDS = Seeds.range(150);
   private static final int STEPS = 80;
   private static final int NODES = 5;
 
   @Test
   void randomCommandsKeepTheInvariantsAndSnapshotsRestoreTheImage() {
-    for (long seed = 0; seed < SEEDS; seed++) {
+    for (long seed : SEEDS) {
       try {
         run(seed);
       } catch (RuntimeException | AssertionError e) {

@@ -2,6 +2,7 @@ package io.milena.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.Seeds;
 import io.milena.node.joining.Newcomer;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -21,7 +22,7 @@ import org.junit.jupiter.api.Test;
  */
 class FoundingSimulationTest {
 
-  private static final int SEEDS = 20_000;
+  private static final List<Long> SEEDS = Seeds.range(20_000);
   private static final int FAULTY_STEPS = 400;
   private static final int CALM_STEPS = 2_000;
 
@@ -168,7 +169,7 @@ class FoundingSimulationTest {
   @Test
   void neverAreTwoClustersFoundedAndInTheEndAllAreInOne() {
     int foundedInFaults = 0;
-    for (long seed = 0; seed < SEEDS; seed++) {
+    for (long seed : SEEDS) {
       Simulation simulation = new Simulation(seed);
       for (int i = 0; i < FAULTY_STEPS; i++) {
         simulation.step();
@@ -181,6 +182,10 @@ class FoundingSimulationTest {
       assertThat(simulation.clusters).as("clusters with seed %d", seed).isEqualTo(1);
       assertThat(simulation.isWhole()).as("all serve with seed %d", seed).isTrue();
     }
-    assertThat(foundedInFaults).as("the faults leave something to test").isGreaterThan(SEEDS / 2);
+    if (!Seeds.isReplay()) {
+      assertThat(foundedInFaults)
+          .as("the faults leave something to test")
+          .isGreaterThan(SEEDS.size() / 2);
+    }
   }
 }
