@@ -16,6 +16,8 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.RemoveMembersFromConsumerGroupOptions;
 import org.apache.kafka.common.TopicPartition;
@@ -443,6 +445,52 @@ class RestV2Test {
       assertThat(json(read).findValuesAsText("value")).as(limits).containsExactly("1", "2");
     }
     assertThat(http.get(consumer + "/records?timeout=long").statusCode()).isEqualTo(400);
+  }
+
+  @Test
+  void aRequestWaitsForTheMinimumBytesOrItsTimeout() throws Exception {
+    create("batched", 1);
+    String produce = "{\"records\":[{\"value\":\"%s\"}]}";
+    http.send("POST", "/topics/batched", JSON, produce.formatted("small"));
+    String consumer =
+        consumer(
+            "batchers",
+            "{\"format\":\"json\",\"autoOffsetReset\":\"earliest\",\"responseMinBytes\":1000,\"requestWaitMs\":300}");
+    String partitions = "{\"partitions\":[{\"topic\":\"batched\",\"partition\":0}]}";
+    post(consumer + "/assignments", partitions);
+    post(consumer + "/positions/beginning", partitions);
+
+    long startNanos = System.nanoTime();
+    assertThat(json(http.get(consumer + "/records")).findValuesAsText("value"))
+        .containsExactly("small");
+    assertThat(Duration.ofNanos(System.nanoTime() - startNanos))
+        .isGreaterThanOrEqualTo(Duration.ofMillis(300));
+
+    http.send("POST", "/topics/batched", JSON, produce.formatted("first"));
+    FutureTask<HttpResponse<String>> waiting =
+        new FutureTask<>(() -> http.get(consumer + "/records?timeout=60000"));
+    Thread.startVirtualThread(waiting);
+    http.send("POST", "/topics/batched", JSON, produce.formatted("second"));
+    String large = "x".repeat(1000);
+    http.send("POST", "/topics/batched", JSON, produce.formatted(large));
+    assertThat(json(waiting.get(30, TimeUnit.SECONDS)).findValuesAsText("value"))
+        .containsExactly("first", "second", large);
+  }
+
+  @Test
+  void invalidConsumerSettingsAreRejected() throws Exception {
+    for (String setting :
+        List.of(
+            "\"fetch.min.bytes\":\"abc\"",
+            "\"fetch.min.bytes\":-2",
+            "\"responseMinBytes\":1.5",
+            "\"requestWaitMs\":-2",
+            "\"auto.commit.enable\":true,\"autoCommitEnable\":false",
+            "\"isolation.level\":\"read_uncommitted\"")) {
+      assertThat(http.send("POST", "/consumers/invalid", V2, "{" + setting + "}").statusCode())
+          .as(setting)
+          .isEqualTo(422);
+    }
   }
 
   @Test

@@ -70,6 +70,7 @@ final class ConsumerInstance implements GroupMember.Listener {
   final OptionalLong timeoutMs;
 
   private final boolean autoCommit;
+  private final int minBytes;
   private final Surroundings surroundings;
   private final ConsumerAssignment assignment;
 
@@ -89,17 +90,16 @@ final class ConsumerInstance implements GroupMember.Listener {
   ConsumerInstance(
       String group,
       String name,
-      EmbeddedFormat format,
+      ConsumerSettings settings,
       ConsumerAssignment.Beginnings beginnings,
-      boolean autoCommit,
-      OptionalLong timeoutMs,
       long nowNanos,
       Surroundings surroundings) {
     this.group = group;
     this.name = name;
-    this.format = format;
-    this.autoCommit = autoCommit;
-    this.timeoutMs = timeoutMs;
+    this.format = settings.format();
+    this.autoCommit = settings.autoCommit();
+    this.minBytes = settings.minBytes();
+    this.timeoutMs = settings.timeoutMs();
     this.committedNanos = nowNanos;
     this.usedNanos = nowNanos;
     this.surroundings = surroundings;
@@ -276,8 +276,7 @@ final class ConsumerInstance implements GroupMember.Listener {
    * @param maxBytes of keys and values; one record is returned even when it is larger
    * @param gone completes when nobody waits for the answer any more: then nothing is read
    * @param take makes an element of a record, given its partition
-   * @return at once when there is something; otherwise when something comes, or empty after the
-   *     time
+   * @return the records, once they amount to {@code fetch.min.bytes} or the timeout has expired
    */
   <T> CompletionStage<List<T>> poll(
       OptionalLong timeoutMs,
@@ -301,7 +300,14 @@ final class ConsumerInstance implements GroupMember.Listener {
                 .thenCompose(_ -> after(TIMEOUT_MS));
     ConsumerPoll<T> poll =
         new ConsumerPoll<>(
-            assignment, surroundings::feed, surroundings.executor(), timeUp, gone, maxBytes, take);
+            assignment,
+            surroundings::feed,
+            surroundings.executor(),
+            timeUp,
+            gone,
+            minBytes,
+            maxBytes,
+            take);
     return CompletableFuture.anyOf(before, timeUp, gone)
         .thenComposeAsync(
             _ -> {

@@ -18,10 +18,13 @@ import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One request for records: takes what there is, or waits until something comes, its time is up, or
- * its client has gone.
+ * One request for records. It collects records until they reach the minimum size, its timeout
+ * expires or its client disconnects.
  *
- * @param <T> what is made of a record
+ * <p>The consumer's positions advance only when the request completes. Otherwise a rebalance or a
+ * disconnect during the wait would commit records that the client never received.
+ *
+ * @param <T> the element that is created for each record
  */
 final class ConsumerPoll<T> {
 
@@ -30,16 +33,20 @@ final class ConsumerPoll<T> {
   private final Executor executor;
   private final CompletableFuture<Void> timeUp;
   private final CompletableFuture<Void> gone;
+  private final int minBytes;
+  private final int maxBytes;
   private final BiFunction<TopicPartition, Record, T> make;
   private final Runnable waker;
-  private int left;
 
-  /** Those of partitions of other nodes may have asked for what follows. */
-  private Map<TopicPartition, Cursor> cursors = Map.of();
+  private Map<TopicPartition, Collected> partitions = Map.of();
+
+  /** The size of all collected records. */
+  private long bytes;
 
   /**
    * @param feeds the partition to read, or null when there is none
-   * @param executor reads on after a wait
+   * @param executor continues the request after a wait
+   * @param minBytes the size of records for which the request waits, at least 1
    * @param maxBytes of keys and values; one record is taken even when it is larger
    */
   ConsumerPoll(
@@ -48,6 +55,7 @@ final class ConsumerPoll<T> {
       Executor executor,
       CompletableFuture<Void> timeUp,
       CompletableFuture<Void> gone,
+      int minBytes,
       int maxBytes,
       BiFunction<TopicPartition, Record, T> make) {
     this.assignment = assignment;
@@ -55,23 +63,48 @@ final class ConsumerPoll<T> {
     this.executor = executor;
     this.timeUp = timeUp;
     this.gone = gone;
-    this.left = maxBytes;
+    this.minBytes = Math.max(1, Math.min(minBytes, maxBytes));
+    this.maxBytes = maxBytes;
     this.make = make;
     this.waker = assignment::wake;
   }
 
+  /** The records that were read from one partition, starting at the consumer's position. */
+  private final class Collected {
+    final Cursor cursor;
+    final long first;
+    final List<T> records = new ArrayList<>();
+    long next;
+    long sizeBytes;
+
+    Collected(Feed feed, long first) {
+      this.cursor = new Cursor(feed, first, true, waker);
+      this.first = first;
+      this.next = first;
+    }
+  }
+
   CompletionStage<List<T>> read() {
     if (gone.isDone()) {
-      // What it took now would count as read, and nobody would have got it.
       return CompletableFuture.completedFuture(List.of());
     }
     CompletableFuture<Void> woken = assignment.changed();
     try {
       watch(assignment.readable());
-      List<T> records = readNow();
-      if (!records.isEmpty() || timeUp.isDone()) {
+      HttpFailure unreadable = collect();
+      if (unreadable != null || bytes >= minBytes || timeUp.isDone()) {
         release();
-        return CompletableFuture.completedFuture(records);
+        List<T> records = advance();
+        if (unreadable != null && records.isEmpty()) {
+          return CompletableFuture.failedFuture(unreadable);
+        }
+        if (!records.isEmpty() || timeUp.isDone()) {
+          return CompletableFuture.completedFuture(records);
+        }
+        // The positions changed during the read: start again from the new ones.
+        waker.run();
+      } else {
+        ask();
       }
     } catch (IOException | RuntimeException failure) {
       release();
@@ -86,103 +119,92 @@ final class ConsumerPoll<T> {
             executor);
   }
 
+  /** Keeps the records that were collected so far, except where the position has changed. */
   private void watch(Map<TopicPartition, Long> from) {
-    Map<TopicPartition, Cursor> known = cursors;
-    Map<TopicPartition, Cursor> next = new LinkedHashMap<>();
-    cursors = next;
+    Map<TopicPartition, Collected> known = partitions;
+    Map<TopicPartition, Collected> next = new LinkedHashMap<>();
+    partitions = next;
     from.forEach((partition, offset) -> {
       Feed feed = feeds.apply(partition);
       if (feed != null) {
-        Cursor before = known.get(partition);
+        Collected before = known.get(partition);
         next.put(
             partition,
-            before != null && before.next() == offset && before.feed().equals(feed)
+            before != null && before.first == offset && before.cursor.feed().equals(feed)
                 ? before
-                : new Cursor(feed, offset, true, waker));
-        // Before it reads: what comes while it reads wakes it.
+                : new Collected(feed, offset));
+        // Registered before the read, so that records that arrive during it wake the request.
         feed.watch(waker);
       }
     });
+    bytes = next.values().stream().mapToLong(each -> each.sizeBytes).sum();
   }
 
   private void release() {
-    cursors.values().forEach(cursor -> cursor.feed().unwatch(waker));
+    partitions.values().forEach(each -> each.cursor.feed().unwatch(waker));
   }
 
   /**
-   * @return all up to the first record that cannot be taken; fails if there are none before it
+   * Collects the available records, up to the first one that cannot be converted.
+   *
+   * @return the reason why that record cannot be converted, or null
    */
-  private List<T> readNow() throws IOException {
+  private @Nullable HttpFailure collect() throws IOException {
+    for (Collected each : partitions.values()) {
+      Cursor cursor = each.cursor;
+      try {
+        while (bytes < maxBytes && !cursor.mustAsk() && cursor.fill()) {
+          for (Record record = cursor.poll();
+              record != null;
+              record = bytes < maxBytes ? cursor.poll() : null) {
+            each.records.add(make.apply(cursor.partition(), record));
+            each.next = record.offset() + 1;
+            each.sizeBytes += record.sizeInBytes();
+            bytes += record.sizeInBytes();
+          }
+        }
+        // Offsets without records, such as transaction markers, may follow the last record.
+        each.next = cursor.next();
+      } catch (HttpFailure failure) {
+        cursor.close();
+        return failure;
+      }
+      if (bytes >= maxBytes) {
+        cursor.close();
+      }
+    }
+    return null;
+  }
+
+  /**
+   * Advances the positions, and returns the records of partitions that were not moved or revoked.
+   */
+  private List<T> advance() {
     List<T> records = new ArrayList<>();
-    for (Cursor cursor : cursors.values()) {
-      HttpFailure refused = take(cursor, records);
-      if (refused != null && records.isEmpty()) {
-        throw refused;
+    partitions.forEach((partition, each) -> {
+      if (assignment.move(partition, each.cursor.feed().topicId(), each.first, each.next)) {
+        records.addAll(each.records);
       }
-      if (refused != null) {
-        return records;
-      }
-    }
-    if (records.isEmpty()) {
-      ask();
-    }
+    });
+    partitions = Map.of();
     return records;
   }
 
   /**
-   * Asks another node for what follows: one at a time, as what comes is held until it is taken. Who
-   * has been asked for comes last then, so that one without a leader holds up no other.
+   * Fetches from another node, one partition at a time, because the response is held in memory
+   * until it is read. That partition then comes last, so that one without a leader delays no other.
    */
   private void ask() throws IOException {
-    boolean isAsking = cursors.values().stream().anyMatch(Cursor::isAsking);
-    for (Cursor cursor : cursors.values()) {
+    boolean isAsking = partitions.values().stream().anyMatch(each -> each.cursor.isAsking());
+    for (Collected each : partitions.values()) {
       if (isAsking) {
         return;
       }
+      Cursor cursor = each.cursor;
       isAsking = cursor.mustAsk() && !cursor.fill() && cursor.isAsking();
       if (isAsking) {
         assignment.putLast(cursor.partition());
       }
     }
-  }
-
-  /**
-   * Takes what there is of one partition.
-   *
-   * @return why it cannot take the record that follows, or null
-   */
-  private @Nullable HttpFailure take(Cursor cursor, List<T> records) throws IOException {
-    TopicPartition partition = cursor.partition();
-    long first = cursor.next();
-    long next = first;
-    int before = left;
-    List<T> taken = new ArrayList<>();
-    HttpFailure refused = null;
-    try {
-      while (left > 0 && !cursor.mustAsk() && cursor.fill()) {
-        for (Record record = cursor.poll();
-            record != null;
-            record = left > 0 ? cursor.poll() : null) {
-          taken.add(make.apply(partition, record));
-          next = record.offset() + 1;
-          left -= record.sizeInBytes();
-        }
-      }
-      // There may be offsets without records behind the last.
-      next = cursor.next();
-    } catch (HttpFailure failure) {
-      refused = failure;
-    }
-    if (left <= 0 || refused != null) {
-      cursor.close();
-    }
-    if (assignment.move(partition, cursor.feed().topicId(), first, next)) {
-      records.addAll(taken);
-    } else {
-      left = before;
-      // It may be elsewhere, which is to be read then.
-      waker.run();
-    }
-    return refused;
   }
 }

@@ -32,7 +32,6 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.UUID;
@@ -62,7 +61,7 @@ public final class ConsumersV2 {
   private static final int INSTANCES_MAX = 1_000;
   private static final Duration UNUSED_MAX = Duration.ofMinutes(5);
   private static final Duration LOOK_INTERVAL = Duration.ofSeconds(30);
-  private static final long TIMEOUT_MS_MAX = 60_000;
+
   private static final int RECORDS_BYTES = 1024 * 1024;
   private static final int RECORDS_BYTES_MAX = 16 * 1024 * 1024;
 
@@ -191,32 +190,20 @@ public final class ConsumersV2 {
 
   private HttpResponse create(Exchange exchange, JsonNode body) {
     String group = exchange.path("group");
-    String asked = body.path("name").asText(body.path("id").asText(""));
-    String name = asked.isEmpty() ? "milena-" + UUID.randomUUID() : asked;
-    boolean fromEarliest =
-        switch (body.path("auto.offset.reset").asText("latest")) {
-          case "earliest", "smallest" -> true;
-          case "latest", "largest" -> false;
-          default ->
-              throw new HttpFailure(
-                  422,
-                  42204,
-                  "Invalid consumer configuration: auto.offset.reset is earliest or latest");
-        };
+    ConsumerSettings settings = ConsumerSettings.of(body);
+    String name = settings.name().isEmpty() ? "milena-" + UUID.randomUUID() : settings.name();
     Surroundings surroundings = new Surroundings(exchange.apis());
     ConsumerInstance instance =
         new ConsumerInstance(
             group,
             name,
-            EmbeddedFormat.named(body.path("format").asText("binary")),
+            settings,
             new GroupBeginnings(
                 group,
-                fromEarliest,
+                settings.fromEarliest(),
                 surroundings.groups,
                 surroundings.offsets,
                 surroundings::topicId),
-            autoCommit(body.path("auto.commit.enable").asText("true")),
-            timeoutMs(body.path("consumer.request.timeout.ms")),
             node.clock().monotonicNanos(),
             surroundings);
     if (instances.size() >= INSTANCES_MAX) {
@@ -243,33 +230,6 @@ public final class ConsumersV2 {
 
   private static String inUrl(String name) {
     return URLEncoder.encode(name, StandardCharsets.UTF_8).replace("+", "%20");
-  }
-
-  private static boolean autoCommit(String asked) {
-    return switch (asked.toLowerCase(Locale.ROOT)) {
-      case "true" -> true;
-      case "false" -> false;
-      default ->
-          throw new HttpFailure(
-              422,
-              42204,
-              "Invalid consumer configuration: auto.commit.enable is true or false, not " + asked);
-    };
-  }
-
-  /** How long a request for records waits that does not say it itself. */
-  private static OptionalLong timeoutMs(JsonNode asked) {
-    if (asked.isMissingNode() || asked.isNull()) {
-      return OptionalLong.empty();
-    }
-    if (!asked.asText().matches("-?\\d{1,18}")) {
-      throw new HttpFailure(
-          422,
-          42204,
-          "Invalid consumer configuration: consumer.request.timeout.ms is %s: it must be a number"
-              .formatted(asked));
-    }
-    return atMost(TIMEOUT_MS_MAX, asked.asLong());
   }
 
   /** As the REST Proxy has it: too much is as much as there may be, and -1 the default. */
@@ -536,7 +496,7 @@ public final class ConsumersV2 {
               + " instance, which is "
               + type);
     }
-    OptionalLong timeout = atMost(TIMEOUT_MS_MAX, exchange, "timeout");
+    OptionalLong timeout = atMost(ConsumerSettings.TIMEOUT_MS_MAX, exchange, "timeout");
     long bytes = atMost(RECORDS_BYTES_MAX, exchange, "max_bytes").orElse(RECORDS_BYTES);
     PolledRecords polled =
         new PolledRecords(instance.format, new RecordDecoder(node.schemas()), exchange.client());

@@ -71,13 +71,11 @@ class ConsumerInstanceTest {
       new ConsumerInstance(
           "billing",
           "one",
-          EmbeddedFormat.JSON,
+          new ConsumerSettings("one", EmbeddedFormat.JSON, true, true, 1, OptionalLong.empty()),
           (partitions, found) -> {
             partitions.forEach(each -> found.accept(Map.of(each, 5L)));
             return CompletableFuture.completedFuture(null);
           },
-          true,
-          OptionalLong.empty(),
           0,
           surroundings);
 
