@@ -1,5 +1,6 @@
 package io.milena.metadata;
 
+import io.milena.common.IpNetwork;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataCommand.ScramChange;
 import io.milena.metadata.command.MetadataReply;
@@ -76,6 +77,24 @@ final class SecurityRules {
         "Could not parse principal from `"
             + acl.principal()
             + "` (no colon is present separating the principal type from the principal name)");
+    checkHost(acl);
+  }
+
+  /** Kafka also accepts a DENY for a host name, although it can never deny anything. */
+  private static void checkHost(Acl acl) {
+    String host = acl.host();
+    require(!host.isEmpty(), "Host pattern cannot be null or empty");
+    if (host.equals("*") || IpNetwork.isValid(host)) {
+      return;
+    }
+    require(
+        !host.contains("/"),
+        "Invalid CIDR notation '%s': specify a network such as 10.0.0.0/8 or 2001:db8::/32"
+            .formatted(host));
+    require(
+        acl.permission() == AclPermissionType.ALLOW,
+        "A DENY for host '%s' would never apply: specify an IP address, a network such as 10.0.0.0/8, or *"
+            .formatted(host));
   }
 
   private static void require(boolean isValid, String otherwise) {

@@ -1,5 +1,6 @@
 package io.milena.security;
 
+import io.milena.common.IpNetwork;
 import io.milena.metadata.image.security.Acl;
 import io.milena.metadata.image.security.Principals;
 import java.net.InetAddress;
@@ -149,18 +150,14 @@ public final class AclRules {
   }
 
   /**
-   * Which clients a rule's host is: compared as addresses, of which IPv6 has several spellings.
-   * Kafka takes rules with anything else for a host, too; they are for nobody.
+   * Returns the clients that the host of an ACL matches: all, one address, or a network (KIP-1276).
+   * As in Kafka, a host name matches no client.
    */
   private static Predicate<InetAddress> hosts(String host) {
     if (host.equals(ANY)) {
       return _ -> true;
     }
-    try {
-      return InetAddress.ofLiteral(host)::equals;
-    } catch (IllegalArgumentException e) {
-      return _ -> false;
-    }
+    return IpNetwork.parse(host).<Predicate<InetAddress>>map(it -> it::contains).orElse(_ -> false);
   }
 
   private record HostRule(Decision.ByRule decision, Predicate<InetAddress> hosts) {}

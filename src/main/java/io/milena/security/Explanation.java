@@ -2,9 +2,13 @@ package io.milena.security;
 
 import io.milena.metadata.image.security.Acl;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
+import org.apache.kafka.common.acl.AccessControlEntry;
+import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.resource.PatternType;
@@ -58,6 +62,31 @@ public record Explanation(boolean isAllowed, String reason, Optional<String> rem
                           operation,
                           AclPermissionType.ALLOW))));
     };
+  }
+
+  /**
+   * Qualifies an explanation that was requested without a client address.
+   *
+   * @param acls those that apply to the resource
+   * @return this explanation, with a note if some of them depend on the principal's address
+   */
+  public Explanation forUnknownHost(KafkaPrincipal principal, Collection<AclBinding> acls) {
+    Set<String> principals = Set.of(principal.toString(), USER + "*");
+    String hosts =
+        acls.stream()
+            .map(AclBinding::entry)
+            .filter(entry -> principals.contains(entry.principal()) && !entry.host().equals("*"))
+            .map(AccessControlEntry::host)
+            .distinct()
+            .sorted()
+            .collect(Collectors.joining(", "));
+    return hosts.isEmpty()
+        ? this
+        : new Explanation(
+            isAllowed,
+            "%s (other rules may apply to clients at %s: specify the host)"
+                .formatted(reason, hosts),
+            remedy);
   }
 
   /** A rule as people say it. */

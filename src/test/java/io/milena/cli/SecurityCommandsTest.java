@@ -127,7 +127,14 @@ class SecurityCommandsTest {
   void aRuleThatWouldNeverApplyIsRefused() {
     String add = "acls add --user eve --operation Read --topic t --deny --host ";
     assertThat(run(ExitCode.USAGE, add + "localhost")).contains("localhost is no IP address");
-    run(ExitCode.USAGE, add + "10.0.0.0/8");
+    run(ExitCode.USAGE, add + "10.0.0.0/33");
+    run(ExitCode.OK, add + "10.0.0.0/8");
+    String explain = "acls explain --user eve --operation Read --topic t";
+    assertThat(run(ExitCode.OK, explain + " --host 10.1.2.3"))
+        .contains("this rule denies it", "from 10.0.0.0/8");
+    assertThat(run(ExitCode.OK, explain))
+        .contains("other rules may apply to clients at 10.0.0.0/8");
+    run(ExitCode.OK, add.replace("add", "remove") + "10.0.0.0/8");
     run(ExitCode.OK, add.replace("eve", "User:eve") + "::1");
     assertThat(run(ExitCode.OK, "acls list --user eve")).contains("User:eve", "::1");
     run(ExitCode.OK, "acls remove --user eve --operation Read --topic t --deny --host ::1");

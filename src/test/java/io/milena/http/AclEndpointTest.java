@@ -1,11 +1,23 @@
 package io.milena.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.milena.node.TestNode;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.common.acl.AccessControlEntry;
+import org.apache.kafka.common.acl.AclBinding;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.errors.InvalidRequestException;
+import org.apache.kafka.common.resource.PatternType;
+import org.apache.kafka.common.resource.ResourcePattern;
+import org.apache.kafka.common.resource.ResourceType;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -42,6 +54,46 @@ class AclEndpointTest {
       assertThat(allowed.get("allowed").asBoolean()).isTrue();
       assertThat(http.get(QUESTION.replace("Write", "Wriet")).statusCode()).isEqualTo(400);
     }
+  }
+
+  @Test
+  void aclsForNetworksAllowAndDeny() throws Exception {
+    try (TestNode node = start("User:ANONYMOUS");
+        Admin admin = node.admin();
+        HttpClients http = new HttpClients(node.http())) {
+      node.setPassword("ana", "secret");
+      admin.createTopics(List.of(new NewTopic("orders", 1, (short) 1))).all().get();
+      var read = HttpClients.as("ana", "secret", http.request("/records?topic=orders"));
+      createAcl(admin, "10.0.0.0/8", AclPermissionType.ALLOW);
+      assertThat(http.bytes(read).statusCode()).isEqualTo(403);
+      createAcl(admin, "127.0.0.0/8", AclPermissionType.ALLOW);
+      assertThat(http.bytes(read).statusCode()).isEqualTo(200);
+      createAcl(admin, "127.0.0.0/24", AclPermissionType.DENY);
+      assertThat(http.bytes(read).statusCode()).isEqualTo(403);
+
+      String question = QUESTION.replace("Write", "Read");
+      assertThat(http.get(question + "&host=127.0.0.1").body())
+          .contains("\"allowed\":false", "from 127.0.0.0/24");
+      assertThat(http.get(question + "&host=127.0.1.1").body()).contains("\"allowed\":true");
+      assertThat(http.get(question).body()).contains("specify the host");
+      for (String host : List.of("10.0.0.0/33", "::/129", "", "localhost")) {
+        assertThatThrownBy(() -> createAcl(admin, host, AclPermissionType.DENY))
+            .as(host)
+            .hasCauseInstanceOf(InvalidRequestException.class);
+      }
+    }
+  }
+
+  private static void createAcl(Admin admin, String host, AclPermissionType permission)
+      throws Exception {
+    admin
+        .createAcls(
+            List.of(
+                new AclBinding(
+                    new ResourcePattern(ResourceType.TOPIC, "orders", PatternType.LITERAL),
+                    new AccessControlEntry("User:ana", host, AclOperation.READ, permission))))
+        .all()
+        .get();
   }
 
   @Test

@@ -198,7 +198,11 @@ class AclRulesTest {
     "0::0001, true",
     "::2, false",
     "localhost, false",
-    "::/0, false"
+    "::/0, true",
+    "::/127, true",
+    "::2/127, false",
+    "0.0.0.0/0, false",
+    "::/129, false"
   })
   void aHostIsAnAddressHoweverItIsSpelt(String host, boolean applies) {
     Acl deny =

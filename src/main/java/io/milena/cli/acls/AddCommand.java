@@ -45,7 +45,7 @@ final class AddCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    rule.requireAddress();
+    rule.requireAddressOrNetwork();
     List<Acl> rules = rule.rules(isPrefix, isDenied);
     Several several = new Several(output, "rule");
     try (Admin admin = connection.admin()) {

@@ -9,13 +9,17 @@ import io.milena.metadata.image.security.Principals;
 import io.milena.security.AclRules;
 import io.milena.security.Explanation;
 import java.net.InetAddress;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclBindingFilter;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.resource.PatternType;
+import org.apache.kafka.common.resource.ResourcePatternFilter;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -33,7 +37,7 @@ import picocli.CommandLine.Mixin;
     })
 final class ExplainCommand implements Callable<Integer> {
 
-  /** An address that no rule is for: only those for every host match. */
+  /** Matches only the ACLs for every host, or for all of IPv4. */
   private static final String NO_HOST = "0.0.0.0";
 
   @Mixin private RuleOptions rule = new RuleOptions();
@@ -45,7 +49,9 @@ final class ExplainCommand implements Callable<Integer> {
     rule.requireAddress();
     var report = Output.array();
     try (Admin admin = connection.admin()) {
-      AclRules rules = rules(admin);
+      Collection<AclBinding> acls =
+          Failures.await(admin.describeAcls(AclBindingFilter.ANY).values(), "read the rules");
+      AclRules rules = rules(admin, acls.stream().map(Acl::of).toList());
       for (Acl asked : rule.rules(false, false)) {
         KafkaPrincipal principal = Principals.parse(asked.principal());
         Explanation explanation =
@@ -60,6 +66,13 @@ final class ExplainCommand implements Callable<Integer> {
                 asked.operation(),
                 asked.type(),
                 asked.name());
+        if (asked.host().equals("*")) {
+          ResourcePatternFilter resource =
+              new ResourcePatternFilter(asked.type(), asked.name(), PatternType.MATCH);
+          explanation =
+              explanation.forUnknownHost(
+                  principal, acls.stream().filter(acl -> resource.matches(acl.pattern())).toList());
+        }
         String question = Explanation.inWords(asked);
         report
             .addObject()
@@ -83,11 +96,7 @@ final class ExplainCommand implements Callable<Integer> {
   }
 
   /** The rules of the cluster, with the settings of one of its nodes. */
-  private static AclRules rules(Admin admin) {
-    List<Acl> acls =
-        Failures.await(admin.describeAcls(AclBindingFilter.ANY).values(), "read the rules").stream()
-            .map(Acl::of)
-            .toList();
+  private static AclRules rules(Admin admin, List<Acl> acls) {
     String node =
         Failures.await(admin.describeCluster().nodes(), "find a node").iterator().next().idString();
     ConfigResource resource = new ConfigResource(ConfigResource.Type.BROKER, node);

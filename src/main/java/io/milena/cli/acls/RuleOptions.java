@@ -1,9 +1,10 @@
 package io.milena.cli.acls;
 
 import io.milena.cli.CliException;
+import io.milena.common.IpAddresses;
+import io.milena.common.IpNetwork;
 import io.milena.metadata.image.security.Acl;
 import io.milena.security.Explanation;
-import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.kafka.common.acl.AclOperation;
@@ -71,7 +72,10 @@ final class RuleOptions {
   @Option(names = "--cluster", description = "The cluster itself.")
   private boolean isCluster;
 
-  @Option(names = "--host", paramLabel = "ADDRESS", description = "Only from this IP address.")
+  @Option(
+      names = "--host",
+      paramLabel = "ADDRESS",
+      description = "Only from this IP address, or from this network (10.0.0.0/8).")
   private String host = ANY;
 
   /** A rule for each principal, operation and resource. */
@@ -104,18 +108,21 @@ final class RuleOptions {
     return user.startsWith(type) ? user : type + user;
   }
 
-  /** Refuses a host that no client has: a rule for it would never apply. */
+  /** Rejects a host that matches no client, because an ACL for it would never apply. */
+  void requireAddressOrNetwork() {
+    if (!host.equals(ANY) && !IpNetwork.isValid(host)) {
+      throw CliException.usage(
+          "--host %s is no IP address or network: specify one such as 10.0.0.7, ::1 or 10.0.0.0/8, or '*'; host names never match"
+              .formatted(host));
+    }
+  }
+
+  /** Rejects a host that is not the address of a single client. */
   void requireAddress() {
-    if (!host.equals(ANY)) {
-      try {
-        InetAddress.ofLiteral(host);
-      } catch (IllegalArgumentException e) {
-        throw CliException.usage(
-            "--host "
-                + host
-                + " is no IP address: rules are for one such as 10.0.0.7 or ::1, or for '*'; names"
-                + " and networks never match");
-      }
+    if (!host.equals(ANY) && !IpAddresses.isValid(host)) {
+      throw CliException.usage(
+          "--host %s is no IP address: specify the address of one client, such as 10.0.0.7 or ::1"
+              .formatted(host));
     }
   }
 

@@ -17,6 +17,7 @@ import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.message.DescribeAclsRequestData;
 import org.apache.kafka.common.message.DescribeAclsResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.requests.DescribeAclsResponse;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.Resource;
 import org.apache.kafka.common.resource.ResourceType;
@@ -63,6 +64,11 @@ final class AclEndpoint {
                   operation,
                   type,
                   name);
+          if (exchange.query("host").isEmpty()) {
+            explanation =
+                explanation.forUnknownHost(
+                    principal, DescribeAclsResponse.aclBindings(rules.resources()));
+          }
           return Answers.json(
               200,
               Answers.object()
