@@ -17,6 +17,7 @@ import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.utils.internals.BufferSupplier;
 import org.apache.kafka.common.utils.internals.ByteBufferOutputStream;
+import org.apache.kafka.common.utils.internals.ByteUtils;
 import org.apache.kafka.common.utils.internals.CloseableIterator;
 import org.jspecify.annotations.Nullable;
 
@@ -166,6 +167,11 @@ public final class CompressedBatches {
       unpackedBytes += record.sizeInBytes();
       if (unpackedBytes > UNPACKED_BYTES_MAX) {
         return tooLarge("the batch unpacks to more than " + UNPACKED_BYTES_MAX + " bytes");
+      }
+      if (batch.isCompressed()) {
+        int sizeBytes = record.sizeInBytes();
+        int lengthBytes = ByteUtils.sizeOfVarint(sizeBytes - ByteUtils.sizeOfVarint(sizeBytes));
+        faults.checkDecompressed(index, sizeBytes - lengthBytes);
       }
       faults.check(index, record.timestamp(), record.hasKey());
       index++;

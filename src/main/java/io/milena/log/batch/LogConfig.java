@@ -24,6 +24,8 @@ import org.apache.kafka.common.record.TimestampType;
  * @param flushMessages {@code flush.messages}: records between two flushes
  * @param flushMs {@code flush.ms}: time a record may stay unflushed
  * @param maxMessageBytes {@code max.message.bytes}: size of the largest batch accepted
+ * @param maxDecompressedBytes {@code max.decompressed.message.bytes}: size of the largest record
+ *     accepted in a compressed batch, after decompression
  * @param timestampType {@code message.timestamp.type}
  * @param timestampBeforeMaxMs {@code message.timestamp.before.max.ms}
  * @param timestampAfterMaxMs {@code message.timestamp.after.max.ms}
@@ -54,6 +56,7 @@ public record LogConfig(
     long flushMessages,
     long flushMs,
     int maxMessageBytes,
+    int maxDecompressedBytes,
     TimestampType timestampType,
     long timestampBeforeMaxMs,
     long timestampAfterMaxMs,
@@ -109,6 +112,7 @@ public record LogConfig(
         longValue(values, TopicConfig.FLUSH_MESSAGES_INTERVAL_CONFIG, Long.MAX_VALUE, 1),
         longValue(values, TopicConfig.FLUSH_MS_CONFIG, Long.MAX_VALUE, 0),
         intValue(values, TopicConfig.MAX_MESSAGE_BYTES_CONFIG, 1024 * 1024 + 12, 0),
+        intValue(values, TopicConfig.MAX_DECOMPRESSED_MESSAGE_BYTES_CONFIG, Integer.MAX_VALUE, 1),
         TimestampType.forName(
             values.getOrDefault(TopicConfig.MESSAGE_TIMESTAMP_TYPE_CONFIG, "CreateTime")),
         longValue(values, TopicConfig.MESSAGE_TIMESTAMP_BEFORE_MAX_MS_CONFIG, Long.MAX_VALUE, 0),

@@ -22,12 +22,19 @@ final class RecordFaults {
   private final boolean checksTimestamps;
   private final long oldestMs;
   private final long newestMs;
+  private final int maxDecompressedBytes;
   private List<RecordFault> faults = List.of();
   private boolean invalidTimestamp;
   private int faultCount;
   private long maxTimestampMs = RecordBatch.NO_TIMESTAMP;
 
-  private RecordFaults(boolean needsKey, boolean checksTimestamps, long oldestMs, long newestMs) {
+  private RecordFaults(
+      boolean needsKey,
+      boolean checksTimestamps,
+      long oldestMs,
+      long newestMs,
+      int maxDecompressedBytes) {
+    this.maxDecompressedBytes = maxDecompressedBytes;
     this.needsKey = needsKey;
     this.checksTimestamps = checksTimestamps;
     this.oldestMs = oldestMs;
@@ -36,12 +43,16 @@ final class RecordFaults {
 
   static RecordFaults of(LogConfig config, boolean checksTimestamps, long nowMs) {
     return new RecordFaults(
-        config.compact(), checksTimestamps, oldestMs(config, nowMs), newestMs(config, nowMs));
+        config.compact(),
+        checksTimestamps,
+        oldestMs(config, nowMs),
+        newestMs(config, nowMs),
+        config.maxDecompressedBytes());
   }
 
   /** For rules of others, which {@link #add} what they find. */
   static RecordFaults withoutRules() {
-    return new RecordFaults(false, false, 0, 0);
+    return new RecordFaults(false, false, 0, 0, Integer.MAX_VALUE);
   }
 
   /** Inclusive lower limit of timestamps. */
@@ -73,6 +84,16 @@ final class RecordFaults {
       add(
           batchIndex,
           "timestamp " + timestampMs + " is outside of [" + oldestMs + ", " + newestMs + "]");
+    }
+  }
+
+  /** Checks the size of a record of a compressed batch, without its length field. */
+  void checkDecompressed(int batchIndex, int bodyBytes) {
+    if (bodyBytes > maxDecompressedBytes) {
+      add(
+          batchIndex,
+          "its %d bytes exceed max.decompressed.message.bytes, %d"
+              .formatted(bodyBytes, maxDecompressedBytes));
     }
   }
 

@@ -141,6 +141,9 @@ final class RecordWalk {
     if (broken || at != end || beyond != 0) {
       return false;
     }
+    if (source != null) {
+      faults.checkDecompressed(index, length);
+    }
     faults.check(index, baseTimestamp + timestampDelta, keyLength >= 0);
     return true;
   }

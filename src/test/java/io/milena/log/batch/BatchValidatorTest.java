@@ -86,6 +86,24 @@ class BatchValidatorTest {
     assertThat(valid.records()).isSameAs(records);
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"producer", "lz4"})
+  void rejectsRecordsAboveTheDecompressedLimit(String topicCompression) {
+    String[] config = {
+      "max.decompressed.message.bytes", "1000", "compression.type", topicCompression
+    };
+    SimpleRecord large = Batches.record(NOW, "key", "x".repeat(2_000));
+    Compression gzip = Compression.gzip().build();
+
+    AppendOutcome.Rejected rejected =
+        rejected(validate(Batches.batch().compressed(gzip).of(large), config));
+
+    assertThat(rejected.error()).isEqualTo(Errors.INVALID_RECORD);
+    assertThat(rejected.message()).contains("max.decompressed.message.bytes");
+    valid(validate(Batches.batch().compressed(gzip).of(records(200)), config));
+    valid(validate(Batches.batch().of(large), config));
+  }
+
   @Test
   void oldFormatsAreInvalidRecords() {
     MemoryRecords old =
