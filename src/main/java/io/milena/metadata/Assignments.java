@@ -1,5 +1,6 @@
 package io.milena.metadata;
 
+import io.milena.metadata.config.CordonedDirs;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.placement.ReplicaRoom;
 import java.util.ArrayList;
@@ -49,6 +50,7 @@ final class Assignments {
       List<Integer> replicas = lists.get(i);
       int partition = firstPartition + i;
       checkNodes(image, replicas);
+      checkUncordoned(image, replicas);
       if (replicas.size() != replicationFactor) {
         throw new Refusal(
             Errors.INVALID_REPLICA_ASSIGNMENT,
@@ -90,6 +92,22 @@ final class Assignments {
         throw new Refusal(
             Errors.INVALID_REPLICA_ASSIGNMENT,
             "The manual partition assignment includes the broker " + node + " more than once.");
+      }
+    }
+  }
+
+  /**
+   * Checks nodes that are to receive a new replica.
+   *
+   * @throws Refusal if all log directories of one of them are cordoned
+   */
+  static void checkUncordoned(MetadataImage image, List<Integer> nodes) {
+    for (int node : nodes) {
+      if (CordonedDirs.isNodeCordoned(image, node)) {
+        throw new Refusal(
+            Errors.INVALID_REPLICA_ASSIGNMENT,
+            "The manual partition assignment includes broker %d, but all its log directories are cordoned."
+                .formatted(node));
       }
     }
   }

@@ -5,6 +5,7 @@ import io.milena.metadata.command.MetadataCommand.ConfigChange;
 import io.milena.metadata.command.MetadataCommand.ConfigChanges;
 import io.milena.metadata.command.MetadataReply;
 import io.milena.metadata.config.ConfigDefinitions;
+import io.milena.metadata.config.CordonedDirs;
 import io.milena.metadata.config.EffectiveConfigs;
 import io.milena.metadata.config.SchemaValidation;
 import io.milena.metadata.image.MetadataImage;
@@ -172,6 +173,11 @@ final class ConfigRules {
     } catch (NumberFormatException e) {
       throw new Refusal(Errors.INVALID_REQUEST, "Node id must be an integer, but it is: " + name);
     }
+    if (!name.equals(Integer.toString(nodeId))) {
+      // Nodes look their overrides up by the canonical name, so these would never take effect.
+      throw new Refusal(
+          Errors.INVALID_REQUEST, "Node id must be written as " + nodeId + ", not " + name);
+    }
     if (!image.nodes().containsKey(nodeId)) {
       throw new Refusal(Errors.BROKER_ID_NOT_REGISTERED, "No node with id " + nodeId + " found.");
     }
@@ -260,7 +266,10 @@ final class ConfigRules {
     try {
       switch (resource.type()) {
         case TOPIC -> ConfigDefinitions.validateTopic(overrides);
-        case BROKER -> ConfigDefinitions.validateNode(overrides);
+        case BROKER -> {
+          ConfigDefinitions.validateNode(overrides);
+          validateCordoned(image, resource, overrides);
+        }
         case GROUP ->
             ConfigDefinitions.validateGroup(
                 overrides, EffectiveConfigs.effectiveNodeConfig(image, context.nodeConfig()));
@@ -275,6 +284,20 @@ final class ConfigRules {
               : Errors.INVALID_CONFIG;
       throw new Refusal(error, String.valueOf(e.getMessage()));
     }
+  }
+
+  private static void validateCordoned(
+      MetadataImage image, ConfigResource resource, Map<String, String> overrides) {
+    String value = overrides.get(CordonedDirs.CONFIG);
+    if (value == null) {
+      return;
+    }
+    if (resource.name().isEmpty()) {
+      throw new ConfigException(
+          "Cannot update %s at default cluster level, broker id must be specified"
+              .formatted(CordonedDirs.CONFIG));
+    }
+    CordonedDirs.parse(value).validate(image, Integer.parseInt(resource.name()));
   }
 
   private static Map<String, Optional<String>> difference(

@@ -2,6 +2,7 @@ package io.milena.metadata;
 
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataReply;
+import io.milena.metadata.config.RegisteredSettings;
 import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.MetadataRecord;
@@ -53,6 +54,9 @@ final class NodeRules {
     }
     ClusterMinimum.settle(draft, context);
     ClusterReplicationFactor.settle(draft, context);
+    RegisteredSettings.replace(
+            image, command.nodeId(), Objects.requireNonNullElse(command.settings(), Map.of()))
+        .ifPresent(draft::add);
     if (known != null && !known.fenced()) {
       fence(draft, known, context);
     }
@@ -309,6 +313,7 @@ final class NodeRules {
               Errors.INVALID_REQUEST,
               "Node " + node.id() + " is running: stop it before it is unregistered"));
     }
+    RegisteredSettings.replace(image, node.id(), Map.of()).ifPresent(draft::add);
     draft.add(new MetadataRecord.NodeUnregistered(node.id()));
     return draft.decided(new MetadataReply.Done(Errors.NONE, ""));
   }

@@ -92,6 +92,8 @@ final class ReassignmentRules {
     }
     List<Integer> target = reassignment.target().get();
     Assignments.checkNodes(image, target);
+    Assignments.checkUncordoned(
+        image, target.stream().filter(node -> !set.replicas().contains(node)).toList());
     int size = set.isReassigning() ? set.targetReplicas().size() : original.size();
     if (!command.mayChangeReplicationFactor() && target.size() != size) {
       throw new Refusal(

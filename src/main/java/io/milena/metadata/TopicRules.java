@@ -6,6 +6,7 @@ import io.milena.metadata.command.MetadataCommand.NewTopic;
 import io.milena.metadata.command.MetadataCommand.TopicReference;
 import io.milena.metadata.command.MetadataReply;
 import io.milena.metadata.config.ConfigDefinitions;
+import io.milena.metadata.config.CordonedDirs;
 import io.milena.metadata.config.EffectiveConfigs;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.MetadataRecord;
@@ -199,7 +200,7 @@ final class TopicRules {
     Creation(Draft draft, DecisionContext context) {
       this.draft = draft;
       this.context = context;
-      this.placement = new Placement(draft.image().nodes().values());
+      this.placement = new Placement(CordonedDirs.uncordonedNodes(draft.image()));
       this.room = new ReplicaRoom(draft.image());
       this.nodeConfig = EffectiveConfigs.effectiveNodeConfig(draft.image(), context.nodeConfig());
     }
@@ -371,14 +372,16 @@ final class TopicRules {
                 + replicationFactor
                 + " cannot be reached because only "
                 + placement.nodeCount()
-                + " broker(s) are registered.");
+                + " broker(s) are registered or some brokers have all their log directories"
+                + " cordoned.");
       }
       if (placement.liveCount() == 0) {
         throw new Refusal(
             Errors.INVALID_REPLICATION_FACTOR,
             "Unable to replicate the partition "
                 + replicationFactor
-                + " time(s): All brokers are currently fenced.");
+                + " time(s): All brokers are currently fenced, or have all their log directories"
+                + " cordoned.");
       }
       List<List<Integer>> lists = new ArrayList<>(partitions);
       for (int i = 0; i < partitions; i++) {

@@ -30,6 +30,7 @@ import io.milena.http.transport.HttpQuotas;
 import io.milena.metadata.SignsOfLife;
 import io.milena.metadata.actor.MetadataGroupSettings;
 import io.milena.metadata.command.MetadataService;
+import io.milena.metadata.config.CordonedDirs;
 import io.milena.metadata.config.EffectiveConfigs;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage.ClusterAddress;
@@ -133,6 +134,7 @@ final class NodeStarter {
     this.identity = new NodeIdentity(nodeId, StaticConfig.of(config, nodeId, directories));
     this.fixedValues =
         EffectiveConfigs.effectiveNodeConfig(MetadataImage.EMPTY, identity.staticConfig());
+    directories.cordon(CordonedDirs.parse(fixedValues.get(CordonedDirs.CONFIG)));
     this.threads = NodeThreads.of(NodeSettings.recoveryThreads(fixedValues));
   }
 
@@ -551,6 +553,7 @@ final class NodeStarter {
               replicas.moveBytesPerSecond(rates.moving());
             },
             server::limit,
+            directories::cordon,
             config.security()::change),
         threads.io());
   }

@@ -12,6 +12,7 @@ import io.milena.node.settings.HttpPortSettings;
 import io.milena.node.settings.NodeConfig;
 import io.milena.node.settings.NodeSettings;
 import io.milena.node.settings.StartupException;
+import io.milena.node.settings.StaticConfig;
 import io.milena.node.settings.UnknownSettings;
 import io.milena.node.settings.WireSettings;
 import java.util.Map;
@@ -57,6 +58,7 @@ final class SettingsCheck {
     Exposure.warning(config).ifPresent(LOG::warn);
     Map<String, String> values =
         EffectiveConfigs.effectiveNodeConfig(MetadataImage.EMPTY, config.kafka());
+    var _ = StaticConfig.cordoned(config);
     var _ = WireSettings.of(config, values);
     var _ = GroupSettings.of(values);
     var _ = NodeSettings.cleaner(values);

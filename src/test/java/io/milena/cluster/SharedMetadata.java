@@ -78,7 +78,8 @@ public final class SharedMetadata implements MetadataService {
             false,
             false,
             ClusterFeatures.ofThisRelease(),
-            0));
+            0,
+            null));
   }
 
   public void start(MemberIdentity member) {

@@ -106,7 +106,8 @@ class FeatureRulesTest {
         newest.recordsMayBeLost(),
         newest.fsyncByDefault(),
         features,
-        0);
+        0,
+        null);
   }
 
   /** It would not read what the others write. */
@@ -127,7 +128,8 @@ class FeatureRulesTest {
                 false,
                 false,
                 null,
-                0));
+                0,
+                null));
     assertThat(refused.error()).isEqualTo(Errors.UNSUPPORTED_VERSION);
     assertThat(refused.message())
         .contains("node 1", ClusterFeatures.FORMATS, "the release that the others have");

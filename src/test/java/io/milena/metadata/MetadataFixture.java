@@ -140,7 +140,8 @@ public final class MetadataFixture {
         recordsMayBeLost,
         fsyncByDefault,
         ClusterFeatures.ofThisRelease(),
-        0);
+        0,
+        null);
   }
 
   static NodeImage.ClusterAddress clusterAddress(int id) {
@@ -187,7 +188,8 @@ public final class MetadataFixture {
         command.recordsMayBeLost(),
         command.fsyncByDefault(),
         command.features(),
-        heapBytes);
+        heapBytes,
+        null);
   }
 
   public MetadataReply.Done fence(int id) {

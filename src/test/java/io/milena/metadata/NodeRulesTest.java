@@ -120,7 +120,8 @@ class NodeRulesTest {
         false,
         false,
         ClusterFeatures.ofThisRelease(),
-        0);
+        0,
+        null);
   }
 
   @Test
@@ -162,7 +163,8 @@ class NodeRulesTest {
             false,
             false,
             ClusterFeatures.ofThisRelease(),
-            0);
+            0,
+            null);
     assertThat(group.submit(noListener).error()).isEqualTo(Errors.INVALID_REGISTRATION);
     var negative = MetadataFixture.registration(-1, new Uuid(1, 1), Optional.empty());
     assertThat(group.submit(negative).message()).contains("-1");

@@ -221,7 +221,8 @@ final class SimulatedReplication {
         recordsMayBeLost,
         fsync,
         ClusterFeatures.ofThisRelease(),
-        0);
+        0,
+        null);
   }
 
   ReplicaConfig config(MetadataImage image) {

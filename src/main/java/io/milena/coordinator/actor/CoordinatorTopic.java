@@ -6,6 +6,7 @@ import io.milena.metadata.command.MetadataCommand.NewTopic;
 import io.milena.metadata.command.MetadataReply.TopicCreated;
 import io.milena.metadata.command.MetadataReply.TopicsCreated;
 import io.milena.metadata.command.MetadataService;
+import io.milena.metadata.config.CordonedDirs;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.ReplicaSetImage;
@@ -98,7 +99,9 @@ public final class CoordinatorTopic {
 
   private CompletionStage<Boolean> submit() {
     long liveNodes =
-        metadata.image().nodes().values().stream().filter(node -> !node.fenced()).count();
+        CordonedDirs.uncordonedNodes(metadata.image()).stream()
+            .filter(node -> !node.fenced())
+            .count();
     int replicationFactor = (int) Math.max(1, Math.min(liveNodes, settings.replicationFactor()));
     NewTopic topic =
         new NewTopic(

@@ -63,6 +63,7 @@ public sealed interface MetadataCommand<R extends MetadataReply> {
    * @param fsyncByDefault whether its file says {@code log.durability=fsync}
    * @param features what its release can do, by name (KIP-584); none where it did not say so
    * @param heapBytes how large its heap may become; 0 where it did not say so
+   * @param settings the static settings that other nodes need to know; null from an older release
    */
   record RegisterNode(
       int nodeId,
@@ -75,7 +76,8 @@ public sealed interface MetadataCommand<R extends MetadataReply> {
       boolean recordsMayBeLost,
       boolean fsyncByDefault,
       @Nullable Map<String, ClusterFeatures.Levels> features,
-      long heapBytes)
+      long heapBytes,
+      @Nullable Map<String, String> settings)
       implements MetadataCommand<MetadataReply.NodeRegistered> {}
 
   /**

@@ -1,6 +1,7 @@
 package io.milena.metadata.placement;
 
 import io.milena.metadata.command.MetadataCommand.Reassignment;
+import io.milena.metadata.config.CordonedDirs;
 import io.milena.metadata.config.EffectiveConfigs;
 import io.milena.metadata.config.SchemaValidation;
 import io.milena.metadata.image.MetadataImage;
@@ -60,6 +61,8 @@ public final class InternalTopicReplicas {
       MetadataImage image, TopicImage topic, int replicationFactor) {
     Set<Integer> live = new HashSet<>(image.nodes().keySet());
     live.removeIf(node -> !image.canLead(node));
+    Set<Integer> candidates = new HashSet<>(live);
+    candidates.removeIf(node -> CordonedDirs.isNodeCordoned(image, node));
     List<PartitionImage> lacking = new ArrayList<>();
     for (PartitionImage partition : topic.partitions()) {
       ReplicaSetImage set = image.replicaSetOf(partition);
@@ -69,7 +72,7 @@ public final class InternalTopicReplicas {
       // One that waits for a node that is gone for good begins anew.
       if (!image.nodes().keySet().containsAll(set.addingReplicas()) || !set.isReassigning()) {
         if (registered(image, set).size() < replicationFactor
-            && !set.replicas().containsAll(live)) {
+            && !set.replicas().containsAll(candidates)) {
           lacking.add(partition);
         }
       } else if (live.containsAll(set.addingReplicas())) {
@@ -79,11 +82,17 @@ public final class InternalTopicReplicas {
     if (lacking.isEmpty()) {
       return List.of();
     }
-    Placement placement = new Placement(image.nodes().values());
+
     return lacking.stream()
         .limit(STEP_PARTITIONS_MAX)
         .map(partition -> {
           ReplicaSetImage set = image.replicaSetOf(partition);
+          Placement placement =
+              new Placement(
+                  image.nodes().values().stream()
+                      .filter(node ->
+                          candidates.contains(node.id()) || set.replicas().contains(node.id()))
+                      .toList());
           return new Reassignment(
               new TopicPartition(topic.name(), partition.partition()),
               Optional.of(

@@ -26,18 +26,26 @@ public record NodeLogDirectories(LogDirectories directories, LocalReplicas repli
     return directories.paths().stream().map(path -> describe(path, usable.contains(path))).toList();
   }
 
-  private static LogDirectory describe(Path path, boolean usable) {
+  private LogDirectory describe(Path path, boolean usable) {
     if (usable) {
       try {
         FileStore store = Files.getFileStore(path);
         return new LogDirectory(
-            path.toString(), Errors.NONE, store.getTotalSpace(), store.getUsableSpace());
+            path.toString(),
+            Errors.NONE,
+            store.getTotalSpace(),
+            store.getUsableSpace(),
+            directories.isCordoned(path));
       } catch (IOException e) {
         // It has just failed.
       }
     }
     return new LogDirectory(
-        path.toString(), Errors.KAFKA_STORAGE_ERROR, UNKNOWN_BYTES, UNKNOWN_BYTES);
+        path.toString(),
+        Errors.KAFKA_STORAGE_ERROR,
+        UNKNOWN_BYTES,
+        UNKNOWN_BYTES,
+        directories.isCordoned(path));
   }
 
   @Override

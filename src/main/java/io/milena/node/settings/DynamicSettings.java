@@ -1,6 +1,7 @@
 package io.milena.node.settings;
 
 import io.milena.metadata.command.MetadataService;
+import io.milena.metadata.config.CordonedDirs;
 import io.milena.metadata.config.EffectiveConfigs;
 import io.milena.metadata.image.MetadataDelta;
 import io.milena.metadata.image.MetadataImage;
@@ -33,6 +34,7 @@ public final class DynamicSettings implements MetadataService.MetadataListener {
       IntConsumer recoveryThreads,
       Consumer<NodeSettings.Rates> rates,
       Consumer<ConnectionLimits> connections,
+      Consumer<CordonedDirs> cordoned,
       Consumer<Map<String, String>> security) {}
 
   private final Map<String, String> staticConfig;
@@ -64,6 +66,7 @@ public final class DynamicSettings implements MetadataService.MetadataListener {
     }
     values = newest;
     try {
+      parts.cordoned().accept(CordonedDirs.parse(newest.get(CordonedDirs.CONFIG)));
       parts.cleaner().accept(NodeSettings.cleaner(newest));
       parts.recoveryThreads().accept(NodeSettings.recoveryThreads(newest));
       parts.rates().accept(NodeSettings.rates(newest));

@@ -380,6 +380,9 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
     if (target == null) {
       return Errors.KAFKA_STORAGE_ERROR;
     }
+    if (directories.isCordoned(target.path())) {
+      return Errors.INVALID_REPLICA_ASSIGNMENT;
+    }
     ReplicaHandle handle = assigned.find(partition);
     if (handle == null) {
       directories.prefer(partition, target);

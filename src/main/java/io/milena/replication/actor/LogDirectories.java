@@ -2,6 +2,7 @@ package io.milena.replication.actor;
 
 import io.milena.log.LogDirectory;
 import io.milena.log.segment.LogFailedException;
+import io.milena.metadata.config.CordonedDirs;
 import io.milena.replication.actor.replica.ReplicaHandle;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -41,6 +42,7 @@ public final class LogDirectories {
   private final boolean anyGivenUp;
   private final CompletableFuture<Void> allFailed = new CompletableFuture<>();
   private volatile boolean starting = true;
+  private volatile CordonedDirs cordoned = CordonedDirs.parse(null);
   private volatile Consumer<LogDirectory> onFailure = _ -> {};
 
   private LogDirectories(List<Path> paths, List<LogDirectory> opened, boolean anyGivenUp) {
@@ -106,6 +108,16 @@ public final class LogDirectories {
       }
     }
     return found;
+  }
+
+  /** Sets the directories that receive no new logs. */
+  public void cordon(CordonedDirs directories) {
+    cordoned = directories;
+  }
+
+  /** Returns whether a directory is excluded from receiving new logs. */
+  public boolean isCordoned(Path path) {
+    return cordoned.contains(path.toAbsolutePath().normalize().toString());
   }
 
   /** Completes once no directory can be used any more: the node is of no use then. */
@@ -265,7 +277,7 @@ public final class LogDirectories {
       return null;
     }
     LogDirectory chosen = preferred.remove(replica.partition());
-    if (chosen == null || !isUsable(chosen)) {
+    if (chosen == null || !isUsable(chosen) || isCordoned(chosen.path())) {
       chosen = withFewest(replicas);
     }
     if (chosen != null) {
@@ -275,7 +287,10 @@ public final class LogDirectories {
   }
 
   private @Nullable LogDirectory withFewest(Collection<ReplicaHandle> replicas) {
-    List<LogDirectory> candidates = usable();
+    List<LogDirectory> uncordoned =
+        usable().stream().filter(directory -> !isCordoned(directory.path())).toList();
+    // A replica that was assigned before the last directory was cordoned still needs a log.
+    List<LogDirectory> candidates = uncordoned.isEmpty() ? usable() : uncordoned;
     if (candidates.size() == 1) {
       return candidates.getFirst();
     }

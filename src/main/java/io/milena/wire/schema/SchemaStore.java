@@ -3,6 +3,7 @@ package io.milena.wire.schema;
 import io.milena.common.Clock;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataService;
+import io.milena.metadata.config.CordonedDirs;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.TopicImage;
 import io.milena.schema.Change;
@@ -336,7 +337,7 @@ public final class SchemaStore {
             name,
             1,
             (int)
-                image.nodes().values().stream()
+                CordonedDirs.uncordonedNodes(image).stream()
                     .filter(each -> !each.fenced())
                     .limit(REPLICAS)
                     .count(),

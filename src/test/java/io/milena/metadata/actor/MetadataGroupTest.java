@@ -137,7 +137,8 @@ class MetadataGroupTest {
         false,
         false,
         ClusterFeatures.ofThisRelease(),
-        0);
+        0,
+        null);
   }
 
   private static MetadataCommand.CreateTopics creation(String topic, int partitions) {

@@ -76,7 +76,8 @@ public final class DirectMetadata implements MetadataService {
                 false,
                 false,
                 ClusterFeatures.ofThisRelease(),
-                0))
+                0,
+                null))
             .nodeEpoch();
     now(new MetadataCommand.UnfenceNode(id, nodeEpoch));
   }

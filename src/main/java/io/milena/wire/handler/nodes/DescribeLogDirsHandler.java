@@ -66,7 +66,8 @@ public final class DescribeLogDirsHandler implements ApiHandler {
               .setErrorCode(directory.error().code())
               .setLogDir(directory.path())
               .setTotalBytes(directory.totalBytes())
-              .setUsableBytes(directory.usableBytes());
+              .setUsableBytes(directory.usableBytes())
+              .setIsCordoned(directory.isCordoned());
       if (directory.error() == Errors.NONE) {
         result.setTopics(topics(directory.path(), asked, futures));
       }

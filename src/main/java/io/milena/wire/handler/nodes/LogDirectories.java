@@ -26,8 +26,9 @@ public interface LogDirectories {
   /**
    * Has a replica moved to a directory.
    *
-   * @return NONE when it has begun, or is there already; LOG_DIR_NOT_FOUND, KAFKA_STORAGE_ERROR, or
-   *     REPLICA_NOT_AVAILABLE when there is none yet: a later one goes to that directory
+   * @return NONE when it has begun, or is there already; LOG_DIR_NOT_FOUND, KAFKA_STORAGE_ERROR,
+   *     INVALID_REPLICA_ASSIGNMENT for a cordoned one, or REPLICA_NOT_AVAILABLE when there is none
+   *     yet: a later one goes to that directory
    */
   Errors move(TopicPartition partition, String path);
 
@@ -36,8 +37,10 @@ public interface LogDirectories {
    * @param error NONE, or KAFKA_STORAGE_ERROR for a directory that cannot be used
    * @param totalBytes of the volume the directory is on, or {@link #UNKNOWN_BYTES}
    * @param usableBytes of them for this process, or {@link #UNKNOWN_BYTES}
+   * @param isCordoned whether it receives no new replicas (KIP-1066)
    */
-  record LogDirectory(String path, Errors error, long totalBytes, long usableBytes) {}
+  record LogDirectory(
+      String path, Errors error, long totalBytes, long usableBytes, boolean isCordoned) {}
 
   /**
    * @param path of the directory it is being moved to

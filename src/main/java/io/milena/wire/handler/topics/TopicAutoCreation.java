@@ -4,6 +4,7 @@ import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataCommand.NewTopic;
 import io.milena.metadata.command.MetadataReply.TopicCreated;
 import io.milena.metadata.command.MetadataService;
+import io.milena.metadata.config.CordonedDirs;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
 import io.milena.wire.handler.NodeIdentity;
@@ -168,7 +169,7 @@ public final class TopicAutoCreation {
   private NewTopic ownTopic(
       MetadataImage image, String name, String prefix, Map<String, String> configs) {
     int nodeCount = 0;
-    for (NodeImage each : image.nodes().values()) {
+    for (NodeImage each : CordonedDirs.uncordonedNodes(image)) {
       nodeCount += each.fenced() ? 0 : 1;
     }
     int replicationFactor = Integer.parseInt(node.config(image, prefix + ".replication.factor"));

@@ -49,9 +49,9 @@ class DescribeLogDirsHandlerTest {
             @Override
             public List<LogDirectory> list() {
               return List.of(
-                  new LogDirectory(GOOD, Errors.NONE, 1_000, 400),
+                  new LogDirectory(GOOD, Errors.NONE, 1_000, 400, false),
                   new LogDirectory(
-                      BROKEN, Errors.KAFKA_STORAGE_ERROR, UNKNOWN_BYTES, UNKNOWN_BYTES));
+                      BROKEN, Errors.KAFKA_STORAGE_ERROR, UNKNOWN_BYTES, UNKNOWN_BYTES, false));
             }
 
             @Override

@@ -1,0 +1,62 @@
+package io.milena.metadata.config;
+
+import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.MetadataRecord;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.config.ConfigResource;
+
+/**
+ * The static settings of a node that other nodes need to know. A node reports them when it
+ * registers.
+ *
+ * <p>They are stored as the overrides of a broker resource whose name is not a node ID, so clients
+ * can neither describe nor alter them, and releases that do not know them can still replay them.
+ */
+public final class RegisteredSettings {
+
+  /** The class that validates requests to create topics (KIP-108). */
+  public static final String CREATE_TOPIC_POLICY = "create.topic.policy.class.name";
+
+  /** The class that validates requests to alter configurations (KIP-133). */
+  public static final String ALTER_CONFIG_POLICY = "alter.config.policy.class.name";
+
+  static final String LOG_DIRS = "log.dirs";
+
+  private static final List<String> NAMES =
+      List.of(LOG_DIRS, CordonedDirs.CONFIG, CREATE_TOPIC_POLICY, ALTER_CONFIG_POLICY);
+
+  private RegisteredSettings() {}
+
+  /** Selects the settings that a node reports from its static configuration. */
+  public static Map<String, String> select(Map<String, String> staticConfig) {
+    return NAMES.stream()
+        .filter(name -> !staticConfig.getOrDefault(name, "").isBlank())
+        .collect(Collectors.toUnmodifiableMap(name -> name, staticConfig::get));
+  }
+
+  /** Returns the settings that a node reported last; none if its release reports none. */
+  public static Map<String, String> of(MetadataImage image, int nodeId) {
+    return image.overrides(resource(nodeId));
+  }
+
+  /** Returns the record that replaces the settings of a node, or empty if they are unchanged. */
+  public static Optional<MetadataRecord> replace(
+      MetadataImage image, int nodeId, Map<String, String> settings) {
+    Map<String, String> before = of(image, nodeId);
+    if (before.equals(settings)) {
+      return Optional.empty();
+    }
+    Map<String, Optional<String>> changes = new HashMap<>();
+    before.keySet().forEach(name -> changes.put(name, Optional.empty()));
+    settings.forEach((name, value) -> changes.put(name, Optional.of(value)));
+    return Optional.of(new MetadataRecord.ConfigsChanged(resource(nodeId), changes));
+  }
+
+  private static ConfigResource resource(int nodeId) {
+    return new ConfigResource(ConfigResource.Type.BROKER, "static-" + nodeId);
+  }
+}
