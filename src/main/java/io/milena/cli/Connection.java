@@ -88,7 +88,8 @@ public final class Connection {
     return parseAll(bootstrap);
   }
 
-  private static List<InetSocketAddress> parseAll(String addresses) {
+  /** Parses a comma-separated list of HOST:PORT. */
+  public static List<InetSocketAddress> parseAll(String addresses) {
     return Stream.of(addresses.split(",")).map(each -> parse(each.strip())).toList();
   }
 
@@ -219,7 +220,11 @@ public final class Connection {
 
   /** Asks Milena's nodes what stock clients have no request for. */
   public PrivateClient privateClient() {
-    Map<String, String> given = given();
+    return privateClient(given());
+  }
+
+  /** Returns a client for private APIs that authenticates with the given client properties. */
+  public static PrivateClient privateClient(Map<String, String> given) {
     SecurityProtocol protocol = protocol(given);
     try {
       return PrivateClient.ofStranger(

@@ -30,7 +30,7 @@ public final class Pipeline {
   private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,199}");
   private static final Pattern SECRET =
       Pattern.compile(
-          "(?i).*(password|secret|token|(api|access|private|keystore)\\.key|jaas\\.config)");
+          "(?i).*(password|secret|token|(api|access|private|keystore)\\.key|jaas\\.config|user\\.info)");
 
   private final PipelineFile file;
   private final Map<String, String> settings = new LinkedHashMap<>();

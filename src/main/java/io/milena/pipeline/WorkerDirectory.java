@@ -4,8 +4,13 @@ import java.io.IOException;
 import java.io.StringReader;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Properties;
+import org.apache.kafka.common.config.AbstractConfig;
+import org.apache.kafka.common.config.ConfigDef;
+import org.apache.kafka.common.config.provider.EnvVarConfigProvider;
+import org.apache.kafka.common.config.provider.FileConfigProvider;
 import org.apache.kafka.common.utils.Utils;
 
 /** The files of one worker, as it and the commands on its machine know them. */
@@ -19,6 +24,9 @@ public record WorkerDirectory(Path path) {
 
   /** The worker's setting with the password of its REST API. */
   public static final String REST_PASSWORD = "milena.rest.password";
+
+  /** The worker setting with the URLs of the cluster's own schema registry. */
+  public static final String SCHEMA_REGISTRY = "milena.schema.registry.url";
 
   /** What {@code connect start} has put together for the worker. */
   public Path settings() {
@@ -53,5 +61,14 @@ public record WorkerDirectory(Path path) {
     Properties properties = new Properties();
     properties.load(new StringReader(Files.readString(file)));
     return Utils.propsToStringMap(properties);
+  }
+
+  /** Replaces {@code ${env:...}} and {@code ${file:...}} in worker settings with their values. */
+  public static Map<String, String> resolved(Map<String, String> settings) {
+    Map<String, String> all = new HashMap<>(settings);
+    all.put("config.providers", "env,file");
+    all.putIfAbsent("config.providers.env.class", EnvVarConfigProvider.class.getName());
+    all.putIfAbsent("config.providers.file.class", FileConfigProvider.class.getName());
+    return new AbstractConfig(new ConfigDef(), all, false).originalsStrings();
   }
 }

@@ -26,8 +26,8 @@ final class ConverterAdvice {
     JsonNode json = parse(bytes);
     if (bytes.length > Integer.BYTES && bytes[0] == 0) {
       advice =
-          "SIDEs look like those of a schema registry: install a converter for their format, and"
-              + " name it in SIDE.converter";
+          "SIDEs look like those of a schema registry: set SIDE.converter = AvroConverter,"
+              + " ProtobufConverter or JsonSchemaConverter";
     } else if (hasSchema(bytes)) {
       advice =
           "SIDEs are JSON with schemas: set SIDE.converter = JsonConverter and"

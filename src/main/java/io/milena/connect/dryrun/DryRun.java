@@ -1,5 +1,6 @@
 package io.milena.connect.dryrun;
 
+import io.milena.connect.converters.RegistryUnavailableError;
 import io.milena.pipeline.Causes;
 import io.milena.pipeline.Finding;
 import io.milena.pipeline.Finding.Severity;
@@ -57,6 +58,9 @@ public final class DryRun {
     run(trial, Step.SETTINGS, new SettingsStep(trial)::run);
     run(trial, Step.VALUES, new ValuesStep(trial)::run);
     run(trial, Step.LOGIN, new LoginStep(trial)::run);
+    if (trial.hasConnector()) {
+      run(trial, Step.LOGIN, () -> Converters.checkRegistry(trial));
+    }
     if (withRecords) {
       run(trial, Step.RECORDS, new RecordsStep(trial, wouldBeWritten)::run);
     }
@@ -78,7 +82,7 @@ public final class DryRun {
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
       trial.fault(step, "", "the worker is stopping");
-    } catch (Exception | LinkageError failure) {
+    } catch (Exception | LinkageError | RegistryUnavailableError failure) {
       LOG.info("Step {} of the dry run of {} has failed", step, trial.pipeline.name(), failure);
       trial.fault(step, "", Causes.sentence(failure));
     }

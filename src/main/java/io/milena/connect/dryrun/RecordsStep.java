@@ -2,6 +2,7 @@ package io.milena.connect.dryrun;
 
 import static io.milena.pipeline.Finding.Step.RECORDS;
 
+import io.milena.connect.converters.RegistryConverter;
 import io.milena.connect.transforms.PlainJson;
 import io.milena.pipeline.Causes;
 import io.milena.pipeline.Finding;
@@ -21,10 +22,10 @@ import org.apache.kafka.connect.connector.ConnectRecord;
 import org.apache.kafka.connect.data.Schema;
 import org.apache.kafka.connect.data.SchemaAndValue;
 import org.apache.kafka.connect.errors.ConnectException;
+import org.apache.kafka.connect.errors.DataException;
 import org.apache.kafka.connect.runtime.isolation.LoaderSwap;
 import org.apache.kafka.connect.sink.SinkRecord;
 import org.apache.kafka.connect.source.SourceRecord;
-import org.apache.kafka.connect.storage.Converter;
 import org.apache.kafka.connect.storage.SimpleHeaderConverter;
 import org.apache.kafka.connect.transforms.Transformation;
 import org.apache.kafka.connect.transforms.predicates.Predicate;
@@ -49,7 +50,7 @@ final class RecordsStep {
 
   void run() throws Exception {
     if (trial.isFaulty(
-        setting -> setting.matches("\\w+\\.converter|topics.*|transforms|predicates.*"))) {
+        setting -> setting.matches("\\w+\\.converter.*|topics.*|transforms|predicates.*"))) {
       skip("a setting that it takes is wrong");
     } else if (trial.isSink()) {
       trySink();
@@ -93,17 +94,34 @@ final class RecordsStep {
     }
   }
 
+  /** Returns an empty array if the converter cannot produce bytes without registering a schema. */
   private byte[] write(String side, String topic, Schema schema, Object data) throws Exception {
-    try (Converter converter = converter(side)) {
-      // One of Kafka's own, or it might register the schema somewhere.
-      if (converter.getClass().getName().startsWith("org.apache.kafka.")) {
-        return converter.fromConnectData(topic, schema, data);
-      }
-      trial.add(
+    String setting = side + ".converter";
+    try {
+      return Converters.with(
+          trial,
+          side,
+          converter -> {
+            if (converter.getClass().getName().startsWith("org.apache.kafka.")) {
+              return converter.fromConnectData(topic, schema, data);
+            }
+            if (converter instanceof RegistryConverter registry) {
+              registry.checkWrite(topic, schema, data);
+            } else {
+              trial.add(
+                  RECORDS,
+                  Severity.NOTE,
+                  setting,
+                  setting + " is not tried, as it may register schemas");
+            }
+            return new byte[0];
+          });
+    } catch (DataException failure) {
+      trial.fault(
           RECORDS,
-          Severity.NOTE,
-          side + ".converter",
-          side + ".converter is not tried, as it may register schemas");
+          setting,
+          "%s cannot write a record for %s: %s"
+              .formatted(setting, topic, Causes.sentence(failure)));
       return new byte[0];
     }
   }
@@ -215,8 +233,12 @@ final class RecordsStep {
       String side, ConsumerRecord<byte[], byte[]> record, byte @Nullable [] bytes)
       throws Exception {
     String setting = side + ".converter";
-    try (Converter converter = converter(side)) {
-      SchemaAndValue data = converter.toConnectData(record.topic(), record.headers(), bytes);
+    try {
+      SchemaAndValue data =
+          Converters.with(
+              trial,
+              side,
+              converter -> converter.toConnectData(record.topic(), record.headers(), bytes));
       if (bytes != null
           && data.value() instanceof Map<?, ?> fields
           && fields.containsKey("payload")
@@ -234,22 +256,10 @@ final class RecordsStep {
                   record.offset(),
                   record.topic(),
                   record.partition(),
-                  Causes.shortened(Causes.sentence(failure), 80),
+                  Causes.shortened(Causes.sentence(failure), 200),
                   ConverterAdvice.of(side, bytes == null ? new byte[0] : bytes)));
       return null;
     }
-  }
-
-  /** The pipeline's, else the worker's. */
-  private Converter converter(String side) throws ClassNotFoundException {
-    String setting = side + ".converter";
-    Map<String, String> settings =
-        trial.settings.containsKey(setting)
-            ? trial.settings
-            : trial.worker.settings().originalsStrings();
-    Converter converter = (Converter) trial.plugin(settings.getOrDefault(setting, ""));
-    converter.configure(Utils.entriesWithPrefix(settings, setting + "."), side.equals("key"));
-    return converter;
   }
 
   /** Null where a transform drops the record, or fails. */
@@ -305,7 +315,9 @@ final class RecordsStep {
       throw new ConnectException("add '%s' to predicates".formatted(alias));
     }
     String prefix = "predicates." + alias + ".";
-    try (Predicate<R> predicate = (Predicate<R>) trial.plugin(trial.setting(prefix + "type"))) {
+    try (Predicate<R> predicate = (Predicate<R>) trial.plugin(trial.setting(prefix + "type"));
+        LoaderSwap _ =
+            trial.worker.plugins().withClassLoader(predicate.getClass().getClassLoader())) {
       predicate.configure(Utils.entriesWithPrefix(trial.settings, prefix));
       return predicate.test(record) != Boolean.parseBoolean(trial.setting(transform + "negate"));
     }

@@ -25,6 +25,7 @@ import org.apache.kafka.common.config.provider.ConfigProvider;
 import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.connect.runtime.SinkConnectorConfig;
 import org.apache.kafka.connect.runtime.SourceConnectorConfig;
+import org.apache.kafka.connect.runtime.isolation.LoaderSwap;
 import org.apache.kafka.connect.runtime.isolation.PluginDesc;
 import org.apache.kafka.connect.runtime.isolation.Plugins;
 import org.apache.kafka.connect.storage.Converter;
@@ -170,14 +171,7 @@ final class SettingsStep {
   private void learnPlugin(String setting, String prefix, Set<? extends PluginDesc<?>> installed) {
     String name = trial.setting(setting);
     try {
-      ConfigDef definition =
-          switch (trial.plugin(name)) {
-            case Transformation<?> transform -> transform.config();
-            case Predicate<?> predicate -> predicate.config();
-            case Converter converter -> converter.config();
-            default -> new ConfigDef();
-          };
-      definition.names().forEach(each -> known.add(prefix + each));
+      definition(trial.plugin(name)).names().forEach(each -> known.add(prefix + each));
     } catch (ClassNotFoundException | KafkaException _) {
       unknownPrefixes.add(prefix);
       List<String> classes = installed.stream().map(PluginDesc::className).toList();
@@ -191,6 +185,20 @@ final class SettingsStep {
                       .or(() -> nearest(name + "$Value", classes))
                       .map(meant -> "did you mean " + meant + "?")
                       .orElse("'bin/milena connect install GROUP:ARTIFACT:VERSION' fetches it")));
+    }
+  }
+
+  private ConfigDef definition(Object plugin) {
+    try (LoaderSwap _ =
+        trial.worker.plugins().withClassLoader(plugin.getClass().getClassLoader())) {
+      ConfigDef definition =
+          switch (plugin) {
+            case Transformation<?> transform -> transform.config();
+            case Predicate<?> predicate -> predicate.config();
+            case Converter converter -> converter.config();
+            default -> null;
+          };
+      return definition == null ? new ConfigDef() : definition;
     }
   }
 

@@ -2,6 +2,7 @@ package io.milena.connect.worker;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.milena.connect.converters.ClusterRegistry;
 import io.milena.connect.dryrun.Workplace;
 import io.milena.files.AtomicFileWriter;
 import io.milena.pipeline.Causes;
@@ -80,7 +81,8 @@ public final class WorkerMain {
         WorkerSettings.of(WorkerDirectory.read(directory.settings()), directory);
     boolean isStandalone = WorkerSettings.isStandalone(given);
     WorkerGroup group = WorkerSettings.group(given);
-    Map<String, Object> client = WorkerSettings.client(WorkerSettings.resolved(given));
+    Map<String, Object> client = WorkerSettings.client(WorkerDirectory.resolved(given));
+    ClusterRegistry.use(WorkerDirectory.resolved(given));
     Admin admin = Admin.create(client);
     WorkerTopics topics = new WorkerTopics(group, admin, client);
     refuseMixing(topics.join(), given);

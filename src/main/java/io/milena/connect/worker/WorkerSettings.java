@@ -10,8 +10,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.apache.kafka.common.config.AbstractConfig;
-import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.common.config.provider.EnvVarConfigProvider;
 import org.apache.kafka.common.config.provider.FileConfigProvider;
@@ -49,7 +47,7 @@ final class WorkerSettings {
       all.putIfAbsent(
           "offset.storage.file.filename", directory.path().resolve("offsets").toString());
     }
-    requireGuarded(resolved(all));
+    requireGuarded(WorkerDirectory.resolved(all));
     return all;
   }
 
@@ -110,13 +108,6 @@ final class WorkerSettings {
           "leave connect.protocol out: only with 'sessioned' do workers sign what they ask of each"
               + " other");
     }
-  }
-
-  /** With the values of {@code ${env:...}} and {@code ${file:...}}, before plugins are loaded. */
-  static Map<String, String> resolved(Map<String, String> settings) {
-    Map<String, String> all = new HashMap<>(settings);
-    all.put("config.providers", "env,file");
-    return new AbstractConfig(new ConfigDef(), all, false).originalsStrings();
   }
 
   static WorkerGroup group(Map<String, String> settings) {

@@ -1,17 +1,21 @@
 package io.milena.http.peer;
 
+import io.milena.wire.PrivateClient;
 import io.milena.wire.handler.ConnectionContext;
 import io.milena.wire.handler.PrivateAnswer;
 import io.milena.wire.handler.PrivateApi;
+import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /**
- * HTTP_ADDRESS: tells another node where clients reach this one by HTTP. The answer is {@code
- * HOST:PORT} in UTF-8, empty for a node without an HTTP port.
+ * HTTP_ADDRESS: tells another node, or an authenticated client, where clients reach this node by
+ * HTTP. The answer is {@code HOST:PORT} in UTF-8, empty for a node without an HTTP port.
  */
 public final class HttpAddressApi implements PrivateApi {
 
@@ -25,6 +29,20 @@ public final class HttpAddressApi implements PrivateApi {
     this.address = address;
   }
 
+  /**
+   * Requests a node's HTTP address.
+   *
+   * @return {@code http://HOST:PORT} or {@code https://HOST:PORT}; empty if it has no HTTP port
+   */
+  public static Optional<String> request(
+      PrivateClient client, InetSocketAddress node, int timeoutMs) throws IOException {
+    ByteBuffer response =
+        client.ask(node, HTTP_ADDRESS, (short) 0, ByteBuffer.allocate(0), timeoutMs);
+    return Optional.of(StandardCharsets.UTF_8.decode(response).toString())
+        .filter(address -> !address.isEmpty())
+        .map(address -> address.contains("://") ? address : "http://" + address);
+  }
+
   @Override
   public short key() {
     return HTTP_ADDRESS;
@@ -33,6 +51,11 @@ public final class HttpAddressApi implements PrivateApi {
   @Override
   public String name() {
     return "HTTP_ADDRESS";
+  }
+
+  @Override
+  public Asker askedBy() {
+    return Asker.USER;
   }
 
   @Override

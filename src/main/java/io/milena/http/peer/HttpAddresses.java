@@ -3,11 +3,8 @@ package io.milena.http.peer;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.NodeImage;
 import io.milena.wire.PrivateClient;
-import io.milena.wire.handler.PrivateApi;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -19,7 +16,6 @@ import org.slf4j.LoggerFactory;
 public final class HttpAddresses {
 
   private static final Logger LOG = LoggerFactory.getLogger(HttpAddresses.class);
-  private static final short VERSION = 0;
   private static final int TIMEOUT_MS = 2_000;
 
   private final MetadataService metadata;
@@ -52,16 +48,8 @@ public final class HttpAddresses {
     }
     NodeImage.Endpoint endpoint = node.endpointForNodes();
     try {
-      ByteBuffer answer =
-          client.ask(
-              new InetSocketAddress(endpoint.host(), endpoint.port()),
-              PrivateApi.HTTP_ADDRESS,
-              VERSION,
-              ByteBuffer.allocate(0),
-              TIMEOUT_MS);
-      return Optional.of(StandardCharsets.UTF_8.decode(answer).toString())
-          .filter(address -> !address.isEmpty())
-          .map(address -> address.contains("://") ? address : "http://" + address);
+      return HttpAddressApi.request(
+          client, new InetSocketAddress(endpoint.host(), endpoint.port()), TIMEOUT_MS);
     } catch (IOException failure) {
       LOG.debug("node {} does not say where it serves HTTP: {}", nodeId, failure.toString());
       return Optional.empty();

@@ -77,8 +77,12 @@ public record Envelope(int id, @Nullable UUID guid, ByteBuffer rest, @Nullable B
 
   /** The same for JSON that is text already. */
   public static byte[] write(int id, Codec codec, String json) {
+    return wrap(id, codec, codec.fromJson(json));
+  }
+
+  /** Puts the schema ID and, for Protobuf, the message indexes before an encoded payload. */
+  public static byte[] wrap(int id, Codec codec, byte[] payload) {
     byte[] indexes = codec instanceof ProtobufCodec protobuf ? protobuf.indexes() : new byte[0];
-    byte[] payload = codec.fromJson(json);
     return ByteBuffer.allocate(1 + Integer.BYTES + indexes.length + payload.length)
         .put(WITH_ID)
         .putInt(id)

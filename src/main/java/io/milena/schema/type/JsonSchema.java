@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 
 /**
  * A JSON Schema of any draft. What it refers to is looked for in itself and among the schemas that
@@ -88,6 +89,23 @@ public record JsonSchema(
   public long patternInstructions() {
     return LinearPatterns.sizeIn(root)
         + referred.stream().map(Document::root).mapToLong(LinearPatterns::sizeIn).sum();
+  }
+
+  /** Returns a function from a subschema that has a {@code $ref} to the schema that it names. */
+  public Function<JsonNode, Optional<JsonNode>> referenceResolver() {
+    return node ->
+        resolve(
+                node.path("$ref").asText(),
+                referred.stream()
+                    .filter(each -> contains(each.root(), node))
+                    .findFirst()
+                    .orElse(start().document()))
+            .map(Part::schema);
+  }
+
+  @SuppressWarnings("ReferenceEquality") // Equal subschemas may be in different documents.
+  private static boolean contains(JsonNode tree, JsonNode node) {
+    return tree == node || tree.valueStream().anyMatch(child -> contains(child, node));
   }
 
   Part start() {

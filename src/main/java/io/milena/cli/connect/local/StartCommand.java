@@ -96,6 +96,8 @@ public final class StartCommand implements Callable<Integer> {
         });
     Map<String, String> settings = settings(directory);
     requireCluster(settings);
+    settings.computeIfAbsent(
+        WorkerDirectory.SCHEMA_REGISTRY, _ -> RegistryDiscovery.urls(settings));
     worker.write(directory.settings(), settings, "Written anew by each 'bin/milena connect start'");
     Files.deleteIfExists(directory.ready());
     List<String> command = WorkerJava.command(flags(directory), "WorkerMain", directory.path());

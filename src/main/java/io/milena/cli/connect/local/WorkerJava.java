@@ -19,7 +19,10 @@ final class WorkerJava {
   /** What a worker shares with a node. No more than that: plugins would find it. */
   private static final Pattern SHARED =
       Pattern.compile(
-          "(kafka-clients|jackson-(core|databind|annotations)|slf4j-api|logback-\\w+|jose4j|lz4-java|snappy-java|zstd-jni)-\\d.*\\.jar");
+          "(kafka-clients|jackson-(core|databind|annotations)|slf4j-api|logback-\\w+|jose4j|lz4-java|snappy-java|zstd-jni"
+              // For the schema registry converters.
+              + "|avro|protobuf-java(-util)?|proto-google-common-protos|gson|wire-\\w+-jvm|okio-jvm|kotlin-stdlib"
+              + "|json-schema-validator|itu|re2j)-\\d.*\\.jar");
 
   private WorkerJava() {}
 

@@ -1,0 +1,187 @@
+package io.milena.connect.converters;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import io.milena.common.Clock;
+import io.milena.schema.payload.Codec;
+import io.milena.schema.payload.Envelope;
+import io.milena.schema.type.InvalidSchemaException;
+import io.milena.schema.type.ParsedSchema;
+import io.milena.schema.type.Referred;
+import java.net.URLEncoder;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.apache.kafka.connect.errors.DataException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The registry operations that a converter needs. Each throws {@link DataException} if the registry
+ * does not know or accept the schema, and {@link RegistryUnavailableError} for other failures.
+ */
+final class RegistryClient {
+
+  private static final int REFERENCES_MAX = 1_000;
+
+  /**
+   * A parsed schema.
+   *
+   * @param id its ID, or -1 if that is not known
+   * @param hasRules whether it has rules that a writer must execute, such as field encryption
+   */
+  record Entry(int id, ParsedSchema schema, Codec codec, boolean hasRules) {}
+
+  private final RegistryConnection connection;
+  private final String type;
+  private final boolean isNormalized;
+
+  RegistryClient(ConverterSettings settings, String type) {
+    this.connection = new RegistryConnection(settings, ClusterRegistry.current());
+    this.type = type;
+    this.isNormalized = settings.is(ConverterSettings.NORMALIZE);
+  }
+
+  /** Checks that the registry is reachable and accepts the credentials. */
+  void ping() {
+    var _ = connection.send("/schemas/types", null);
+  }
+
+  /** Parses a schema that has no references and is not registered yet. */
+  Entry parse(String text) {
+    return entry(-1, body(text));
+  }
+
+  int register(String subject, String text) {
+    return require(
+            connection.send(path(subject) + "/versions?normalize=" + isNormalized, body(text)),
+            "Cannot register the schema under subject " + subject)
+        .path("id")
+        .asInt();
+  }
+
+  int lookUp(String subject, String text) {
+    return require(
+            connection.send(path(subject) + "?normalize=" + isNormalized, body(text)),
+            "auto.register.schemas is false, and subject %s lacks the record's schema (register it, or set use.latest.version = true)"
+                .formatted(subject))
+        .path("id")
+        .asInt();
+  }
+
+  /** Checks that {@link #register} would succeed, without registering anything. */
+  void checkCompatibility(String subject, String text) {
+    if (connection.send(path(subject) + "?normalize=" + isNormalized, body(text)).has("id")) {
+      return;
+    }
+    JsonNode response =
+        connection.send("/compatibility" + path(subject) + "/versions?verbose=true", body(text));
+    if (response.path("error_code").asInt() / 100 != 404
+        && !require(response, "The schema is invalid").path("is_compatible").asBoolean()) {
+      throw new DataException(
+          "The schema is incompatible with an earlier schema for subject %s: %s"
+              .formatted(
+                  subject,
+                  response
+                      .path("messages")
+                      .valueStream()
+                      .map(JsonNode::asText)
+                      .collect(Collectors.joining("; "))));
+    }
+  }
+
+  Entry latest(String subject) {
+    JsonNode found = version(subject, "latest");
+    return entry(found.path("id").asInt(), found);
+  }
+
+  Entry byId(int id) {
+    return entry(id, get("/schemas/ids/" + id, "schema " + id));
+  }
+
+  Entry of(Envelope envelope) {
+    return envelope.guid() == null
+        ? byId(envelope.id())
+        : entry(-1, get("/schemas/guids/" + envelope.guid(), "schema " + envelope.guid()));
+  }
+
+  /** Returns the version that a schema has in a subject, or null if it has none. */
+  @Nullable Integer versionOf(int id, String subject) {
+    return id < 0
+        ? null
+        : connection
+            .send("/schemas/ids/" + id + "/versions", null)
+            .valueStream()
+            .filter(each -> each.path("subject").asText().equals(subject))
+            .map(each -> each.path("version").asInt())
+            .findFirst()
+            .orElse(null);
+  }
+
+  private JsonNode version(String subject, String version) {
+    return get(
+        path(subject) + "/versions/" + version + (version.equals("latest") ? "" : "?deleted=true"),
+        "version %s of subject %s".formatted(version, subject));
+  }
+
+  private JsonNode get(String path, String description) {
+    return require(connection.send(path, null), "Cannot fetch " + description);
+  }
+
+  private Entry entry(int id, JsonNode found) {
+    String actual = found.path("schemaType").asText("AVRO");
+    if (!actual.equals(type)) {
+      throw new DataException(
+          "Schema %d has type %s, but the converter is for %s: use %s"
+              .formatted(id, actual, type, RegistryConverter.nameFor(actual)));
+    }
+    List<Referred> referred = new ArrayList<>();
+    addReferences(found, referred, new HashSet<>());
+    try {
+      ParsedSchema schema = ParsedSchema.of(type, found.path("schema").asText(), referred, false);
+      boolean hasRules =
+          !found.at("/ruleSet/domainRules").isEmpty()
+              || !found.at("/ruleSet/encodingRules").isEmpty();
+      return new Entry(id, schema, Codec.of(schema, Clock.system()), hasRules);
+    } catch (InvalidSchemaException failure) {
+      throw new DataException("The schema is invalid: " + failure.getMessage());
+    }
+  }
+
+  /** Adds referenced schemas depth first, so that each follows those that it depends on. */
+  private void addReferences(JsonNode schema, List<Referred> referred, Set<String> names) {
+    for (JsonNode reference : schema.path("references")) {
+      String name = reference.path("name").asText();
+      if (names.add(name)) {
+        if (names.size() > REFERENCES_MAX) {
+          throw new DataException("The schema has more than " + REFERENCES_MAX + " references");
+        }
+        JsonNode found =
+            version(reference.path("subject").asText(), reference.path("version").asText());
+        addReferences(found, referred, names);
+        referred.add(new Referred(name, found.path("schema").asText()));
+      }
+    }
+  }
+
+  private JsonNode body(String text) {
+    return JsonNodeFactory.instance.objectNode().put("schemaType", type).put("schema", text);
+  }
+
+  private static String path(String subject) {
+    return "/subjects/" + URLEncoder.encode(subject, UTF_8).replace("+", "%20");
+  }
+
+  private static JsonNode require(JsonNode response, String context) {
+    if (response.has("error_code")) {
+      String message = response.path("message").asText();
+      // The registry's message about an incompatibility names the subject already.
+      throw new DataException(
+          response.path("error_code").asInt() == 409 ? message : context + ": " + message);
+    }
+    return response;
+  }
+}

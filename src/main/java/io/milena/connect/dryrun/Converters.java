@@ -1,0 +1,85 @@
+package io.milena.connect.dryrun;
+
+import io.milena.connect.converters.RegistryConverter;
+import io.milena.connect.converters.RegistryUnavailableError;
+import io.milena.pipeline.Causes;
+import io.milena.pipeline.Finding.Step;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import org.apache.kafka.common.config.ConfigException;
+import org.apache.kafka.common.utils.Utils;
+import org.apache.kafka.connect.runtime.isolation.LoaderSwap;
+import org.apache.kafka.connect.storage.Converter;
+import org.jspecify.annotations.Nullable;
+
+/** Runs the key and value converters of a pipeline as its tasks would. */
+final class Converters {
+
+  private Converters() {}
+
+  /**
+   * Configures a converter, applies a function to it and closes it, all with the converter's class
+   * loader as the thread's, because a plugin loads its own classes through that.
+   *
+   * @param side key or value
+   */
+  static <T extends @Nullable Object> T with(
+      Trial trial, String side, Function<Converter, T> action)
+      throws ClassNotFoundException, IOException {
+    String setting = side + ".converter";
+    Map<String, String> source = source(trial, setting);
+    Converter plugin = (Converter) trial.plugin(source.getOrDefault(setting, ""));
+    try (LoaderSwap _ = trial.worker.plugins().withClassLoader(plugin.getClass().getClassLoader());
+        Converter converter = plugin) {
+      Map<String, String> settings = new HashMap<>(Utils.entriesWithPrefix(source, setting + "."));
+      if (converter instanceof RegistryConverter) {
+        settings.put("max.retries", "0");
+      }
+      converter.configure(settings, side.equals("key"));
+      return action.apply(converter);
+    }
+  }
+
+  /** A converter that the pipeline names gets none of the worker's settings. */
+  private static Map<String, String> source(Trial trial, String setting) {
+    return trial.settings.containsKey(setting)
+        ? trial.settings
+        : trial.worker.settings().originalsStrings();
+  }
+
+  /** Checks the settings of registry converters, and their access to the registry. */
+  static void checkRegistry(Trial trial) throws ClassNotFoundException, IOException {
+    for (String side : List.of("key", "value")) {
+      String setting = side + ".converter";
+      if (trial.isFaulty(name -> name.startsWith(setting))
+          || !(trial.plugin(source(trial, setting).getOrDefault(setting, ""))
+              instanceof RegistryConverter)) {
+        continue;
+      }
+      try {
+        var _ =
+            with(
+                trial,
+                side,
+                converter -> {
+                  ((RegistryConverter) converter).checkRegistry();
+                  return true;
+                });
+      } catch (ConfigException failure) {
+        trial.fault(Step.SETTINGS, setting, setting + ": " + Causes.sentence(failure));
+      } catch (RegistryUnavailableError failure) {
+        String url = setting + ".schema.registry.url";
+        trial.fault(
+            Step.LOGIN,
+            trial.settings.containsKey(url) ? url : setting,
+            failure.getMessage()
+                + (trial.settings.containsKey(url)
+                    ? ". Without " + url + ", the converter uses this cluster's registry"
+                    : ""));
+      }
+    }
+  }
+}
