@@ -13,7 +13,7 @@ const FORMATS = [['STRING', 'Text or JSON'], ['BINARY', 'Bytes in Base64'], ['SC
 export const base64Of = (record, part) => record[`${part}Base64`] ?? (record[part] === null ? null : toBase64(record[part]));
 
 /** As Kafka Connect, Kafka Streams and Spring mark them. */
-export const isDeadLetter = record => record.headers?.some(({ key }) => /^(__(connect|streams)\.errors\.topic|kafka_dlt-original-topic)$/.test(key));
+export const isDeadLetter = record => record.headers?.some(({ key }) => /^(__(connect|streams)\.errors\.topic|(kafka_dlt-|kafka_|x-)original-topic|(dead-letter|delayed-retry)-topic)$/.test(key));
 
 /** A key or value of a request, as JSON text: what the user wrote is not parsed, or large integers would be rounded. */
 function data(format, text, schema) {

@@ -4,12 +4,14 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import org.apache.kafka.common.header.Header;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the headers of a record in a dead-letter topic say: those of Kafka Connect (KIP-298), of
- * Kafka Streams (KIP-1034), and of Spring's DeadLetterPublishingRecoverer.
+ * The origin and cause of a record in a dead-letter topic, from the headers of Kafka Connect
+ * (KIP-298), Kafka Streams (KIP-1034), Spring for Apache Kafka (including {@code @RetryableTopic}),
+ * Spring Cloud Stream, or SmallRye Reactive Messaging (Quarkus).
  *
  * @param topic from which the record was read when it failed
  * @param partition of that topic; null where the headers name none
@@ -21,24 +23,50 @@ public record DeadLetter(
 
   private static final int CAUSE_CHARACTERS_MAX = 500;
 
-  /** Who writes dead letters, and the names of their headers behind a common prefix. */
-  private enum Dialect {
-    CONNECT("__connect.errors.", "", "exception.class.name", "exception.message"),
-    STREAMS("__streams.errors.", "", "exception", "message"),
-    SPRING("kafka_dlt-", "original-", "exception-fqcn", "exception-message");
+  /** Spring's retry headers are removed too, or a resent record would have no attempts left. */
+  private static final String SPRING_HEADERS =
+      "(kafka_(dlt|original|exception|key-exception)|retry_topic)-.*";
 
-    final String prefix;
+  private static final String SMALLRYE_HEADERS = "(dead-letter|delayed-retry)-.*";
+
+  /** The header conventions of the frameworks that write dead letters. */
+  private enum Dialect {
+    CONNECT(
+        "__connect.errors.",
+        "",
+        "exception.class.name",
+        "exception.message",
+        "__connect\\.errors\\..*"),
+    STREAMS("__streams.errors.", "", "exception", "message", "__streams\\.errors\\..*"),
+    SPRING("kafka_dlt-", "original-", "exception-fqcn", "exception-message", SPRING_HEADERS),
+    SPRING_RETRY("kafka_", "original-", "exception-fqcn", "exception-message", SPRING_HEADERS),
+    SPRING_CLOUD(
+        "x-",
+        "original-",
+        "exception-fqcn",
+        "exception-message",
+        "x-(original-(topic|partition|offset|timestamp(-type)?)|exception-(fqcn|message|stacktrace))"),
+    SMALLRYE("dead-letter-", "", "exception-class-name", "reason", SMALLRYE_HEADERS),
+    SMALLRYE_RETRY("delayed-retry-", "", "exception-class-name", "reason", SMALLRYE_HEADERS);
+
     final String topic;
     final String partition;
     final String exception;
     final String message;
 
-    Dialect(String prefix, String origin, String exception, String message) {
-      this.prefix = prefix;
+    /** Matches the names of all headers that the framework adds. */
+    final Pattern added;
+
+    Dialect(String prefix, String origin, String exception, String message, String added) {
       this.topic = prefix + origin + "topic";
       this.partition = prefix + origin + "partition";
       this.exception = prefix + exception;
       this.message = prefix + message;
+      this.added = Pattern.compile(added);
+    }
+
+    boolean hasBinaryPartition() {
+      return this == SPRING || this == SPRING_RETRY || this == SPRING_CLOUD;
     }
   }
 
@@ -56,12 +84,17 @@ public record DeadLetter(
     for (Header header : all.reversed()) {
       for (Dialect dialect : Dialect.values()) {
         if (header.key().equals(dialect.topic) && !text(header.value()).isEmpty()) {
+          // Each of Spring's retry topics may append its own name. The first is the main topic.
+          List<Header> origins = dialect == Dialect.SPRING_RETRY ? all.reversed() : all;
+          String topic = text(last(origins, dialect.topic));
           return Optional.of(
               new DeadLetter(
-                  text(header.value()),
-                  partition(dialect, last(all, dialect.partition)),
+                  topic.isEmpty() || dialect != Dialect.SPRING_RETRY ? text(header.value()) : topic,
+                  partition(dialect, last(origins, dialect.partition)),
                   cause(dialect, all),
-                  all.stream().filter(each -> !each.key().startsWith(dialect.prefix)).toList()));
+                  all.stream()
+                      .filter(each -> !dialect.added.matcher(each.key()).matches())
+                      .toList()));
         }
       }
     }
@@ -69,7 +102,7 @@ public record DeadLetter(
   }
 
   private static @Nullable Integer partition(Dialect dialect, byte @Nullable [] value) {
-    if (dialect == Dialect.SPRING && value != null && value.length == Integer.BYTES) {
+    if (dialect.hasBinaryPartition() && value != null && value.length == Integer.BYTES) {
       int number = ByteBuffer.wrap(value).getInt();
       return number < 0 ? null : number;
     }

@@ -52,6 +52,50 @@ class DeadLetterTest {
   }
 
   @Test
+  void retryableTopicLetterReturnsToTheMainTopicWithoutItsRetryState() {
+    assertThat(
+            DeadLetter.of(
+                headers(
+                    "kafka_correlationId=7",
+                    "kafka_original-topic=orders",
+                    "kafka_original-partition=\0\0\0\2",
+                    "kafka_dlt-original-consumer-group=shop",
+                    "retry_topic-attempts=\0\0\0\3",
+                    "kafka_original-topic=orders-retry-0",
+                    "kafka_original-partition=\0\0\0\0",
+                    "kafka_exception-fqcn=x.Bad",
+                    "kafka_exception-message=no a.b")))
+        .contains(
+            new DeadLetter("orders", 2, "Bad: no a.b", List.of(headers("kafka_correlationId=7"))));
+  }
+
+  @Test
+  void springCloudStreamAndSmallRyeHeadersAreRecognized() {
+    DeadLetter expected =
+        new DeadLetter("orders", 2, "Bad: no", List.of(headers("x-original-uri=/")));
+    assertThat(
+            DeadLetter.of(
+                headers(
+                    "x-original-uri=/",
+                    "x-original-topic=orders",
+                    "x-original-partition=\0\0\0\2",
+                    "x-exception-fqcn=x.Bad",
+                    "x-exception-message=no")))
+        .contains(expected);
+    for (String prefix : List.of("dead-letter-", "delayed-retry-")) {
+      assertThat(
+              DeadLetter.of(
+                  headers(
+                      "x-original-uri=/",
+                      prefix + "topic=orders",
+                      prefix + "partition=2",
+                      prefix + "exception-class-name=x.Bad",
+                      prefix + "reason=no")))
+          .contains(expected);
+    }
+  }
+
+  @Test
   void onlyTheTopicIsNeeded() {
     assertThat(DeadLetter.of(headers("__streams.errors.topic=t", "__streams.errors.partition=-1")))
         .contains(new DeadLetter("t", null, null, List.of()));
