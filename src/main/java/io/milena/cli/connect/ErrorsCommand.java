@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import io.milena.cli.CliException;
 import io.milena.cli.ExitCode;
 import io.milena.cli.Output;
+import io.milena.cli.schemas.Decoding;
 import io.milena.notation.Utf8;
 import io.milena.pipeline.message.Messages;
 import io.milena.pipeline.message.PipelineStatus;
@@ -20,6 +21,7 @@ import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -160,6 +162,7 @@ final class ErrorsCommand implements Callable<Integer> {
       ArrayNode all = Output.array();
       for (Cause cause : causes) {
         Letter first = cause.first;
+        ConsumerRecord<byte[], byte[]> record = decoded(first);
         all.addObject()
             .put("count", cause.count)
             .put("cause", first.cause())
@@ -168,14 +171,15 @@ final class ErrorsCommand implements Callable<Integer> {
             .put("partition", first.origin().partition())
             .put("offset", first.offset())
             .put("timestamp", first.record().timestamp())
-            .put("key", shown(first.record().key()))
-            .put("value", shown(first.record().value()));
+            .put("key", shown(record.key()))
+            .put("value", shown(record.value()));
       }
       output.json(all);
       return;
     }
     for (Cause cause : causes) {
       Letter first = cause.first;
+      ConsumerRecord<byte[], byte[]> record = decoded(first);
       output.line("%d x %s".formatted(cause.count, first.cause()));
       output.line(
           "    first  offset %d of %s, %s"
@@ -183,13 +187,20 @@ final class ErrorsCommand implements Callable<Integer> {
                   first.offset(),
                   first.origin(),
                   Instant.ofEpochMilli(first.record().timestamp())));
-      output.line("    key    " + shown(first.record().key()));
-      output.line("    value  " + shown(first.record().value()));
+      output.line("    key    " + shown(record.key()));
+      output.line("    value  " + shown(record.value()));
     }
     output.remark(
         causes.isEmpty()
             ? "no dead letters"
             : "--retry sends them through again, --drop deletes them");
+  }
+
+  /** Returns the letter's record with Avro, Protobuf and JSON Schema payloads as JSON. */
+  private ConsumerRecord<byte[], byte[]> decoded(Letter letter) {
+    // A letter that cannot be decoded is printed as it is: its cause usually says why.
+    return new Decoding(workers.connection(), letter.origin().topic(), _ -> {})
+        .apply(letter.record());
   }
 
   /** Without the schema that JsonConverter puts before the data. */
