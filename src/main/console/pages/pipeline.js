@@ -62,7 +62,7 @@ export default function Pipeline({ name, query: { group } }) {
     <${Status} of=${live} />
     ${live.view && !pipeline && html`<div class="card empty">No worker runs a pipeline of this name.</div>`}
     ${pipeline && html`
-      <${Figures} of=${[['State', words(pipeline.state)], ['Rate', rate(pipeline.rate)], ['Records', number(pipeline.records), 'since its tasks started']]} />
+      <${Figures} of=${[['State', words(pipeline.state)], ['Rate', rate(pipeline.rate)], ['Records', number(pipeline.records), 'since its tasks started'], ['Skipped', number(pipeline.skipped), 'since it was created']]} />
       ${pipeline.remark && html`<p class="muted"><${Sentence} of=${pipeline.remark} /></p>`}
       <${Section} title="Tasks"><${Table} label="Tasks" columns=${PARTS} rows=${pipeline.parts} id=${row => row.name}>None has started yet.<//><//>
       ${pipeline.topics.length > 0 && html`

@@ -14,6 +14,7 @@ export default function Pipelines({ query }) {
     { label: 'Pipeline', cell: ({ name }) => html`<a href=${addressOf(name, group)}>${name}</a>` },
     { label: 'Type', cell: row => row.type },
     ...HOW_IT_IS,
+    figure('Skipped', 'skipped'),
     figure('Dead letters', 'dead_letters'),
     CAUSE,
   ];

@@ -38,6 +38,11 @@ public record WorkerDirectory(Path path) {
     return path.resolve("login.properties");
   }
 
+  /** Returns the file with the counts of skipped records. */
+  public Path skippedRecords() {
+    return path.resolve("skipped.json");
+  }
+
   /** Has the worker's process id, and is locked for as long as that runs. */
   public Path pid() {
     return path.resolve("worker.pid");

@@ -52,7 +52,14 @@ final class StatusCommand implements Callable<Integer> {
   private void printAll(Overview overview) {
     Table table =
         new Table(
-            "PIPELINE", "TYPE", "CONNECTOR", "STATE", "RECORDS", "PER SECOND", "DEAD LETTERS");
+            "PIPELINE",
+            "TYPE",
+            "CONNECTOR",
+            "STATE",
+            "RECORDS",
+            "PER SECOND",
+            "SKIPPED",
+            "DEAD LETTERS");
     for (PipelineStatus each : overview.pipelines()) {
       table.row(
           each.name(),
@@ -61,6 +68,7 @@ final class StatusCommand implements Callable<Integer> {
           ApplyCommand.word(each.state()),
           each.records(),
           Math.round(each.rate()),
+          each.skipped(),
           each.deadLetters());
     }
     (table.isEmpty()
@@ -95,6 +103,9 @@ final class StatusCommand implements Callable<Integer> {
     output.line(
         "topics: "
             + (pipeline.topics().isEmpty() ? "none yet" : String.join(", ", pipeline.topics())));
+    if (pipeline.skipped() > 0) {
+      output.line("skipped records: " + pipeline.skipped());
+    }
     if (pipeline.deadLetters() > 0) {
       output.line(
           "dead letters: %d, see 'bin/milena connect errors %s'"

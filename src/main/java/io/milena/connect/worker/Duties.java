@@ -36,15 +36,23 @@ final class Duties {
   private final WorkerTopics topics;
   private final Operations operations;
   private final Supervisor supervisor;
+  private final SkippedRecords skipped;
   private final Optional<FollowedDirectory> directory;
   private final Semaphore requests = new Semaphore(REQUESTS_MAX);
   private volatile boolean isLeaving;
 
-  Duties(Workplace worker, WorkerTopics topics, Operations operations, Troubles troubles) {
+  Duties(
+      Workplace worker,
+      WorkerTopics topics,
+      Operations operations,
+      Troubles troubles,
+      SkippedRecords skipped) {
+    this.skipped = skipped;
+    worker.herder().connectMetrics().metrics().addReporter(skipped);
     this.worker = worker;
     this.topics = topics;
     this.operations = operations;
-    supervisor = new Supervisor(worker, troubles);
+    supervisor = new Supervisor(worker, troubles, skipped);
     String followed = worker.settings().originalsStrings().get(WorkerDirectory.PIPELINES);
     directory =
         followed == null
@@ -60,7 +68,10 @@ final class Duties {
   List<PipelineStatus> begin() throws InterruptedException {
     Runtime.getRuntime().addShutdownHook(new Thread(this::leave, "milena-leave"));
     repeat("reports", WorkerReport.INTERVAL, this::report);
-    repeat("requests", Duration.ZERO, () -> topics.requestsTo(worker.id()).forEach(this::take));
+    repeat(
+        "requests",
+        Duration.ZERO,
+        () -> topics.requestsTo(worker.id(), skipped::merge).forEach(this::take));
     if (directory.isPresent()) {
       var _ = succeeds("directory", directory.get()::look);
       repeat("directory", LOOK_PAUSE, directory.get()::look);
@@ -104,6 +115,7 @@ final class Duties {
 
   private synchronized void leave() {
     isLeaving = true;
+    skipped.update();
     send(List.of());
     topics.close();
   }

@@ -42,9 +42,11 @@ final class Supervisor {
   private final Workplace worker;
   private final Herder herder;
   private final Troubles troubles;
+  private final SkippedRecords skipped;
   private final Map<Origin, PartWatch> watches = new HashMap<>();
 
-  Supervisor(Workplace worker, Troubles troubles) {
+  Supervisor(Workplace worker, Troubles troubles, SkippedRecords skipped) {
+    this.skipped = skipped;
     this.worker = worker;
     this.herder = worker.herder();
     this.troubles = troubles;
@@ -60,6 +62,7 @@ final class Supervisor {
     herder.connectors().forEach(name -> connectors.computeIfAbsent(name, herder::connectorInfo));
     watches.keySet().removeIf(origin -> !connectors.containsKey(origin.pipeline()));
     troubles.retain(connectors.keySet());
+    skipped.update(connectors.keySet());
     Map<String, Long> letters =
         count(
             connectors.values().stream()
@@ -70,7 +73,8 @@ final class Supervisor {
     connectors.forEach((name, connector) -> all.put(name, status(connector, letters)));
     refused.forEach((name, fault) -> {
       PipelineStatus status =
-          all.getOrDefault(name, new PipelineStatus(name, "", "", List.of(), "", 0, "", List.of()));
+          all.getOrDefault(
+              name, new PipelineStatus(name, "", "", List.of(), "", 0, Map.of(), "", List.of()));
       Part file =
           new Part(
               "file",
@@ -104,8 +108,19 @@ final class Supervisor {
         topics,
         deadLetterTopic(connector),
         deadLetters,
-        remark(connector, topics.isEmpty() && deadLetters == 0),
+        skipped.of(name),
+        withLoss(
+            connector,
+            remark(connector, topics.isEmpty() && deadLetters == 0 && skipped.of(name).isEmpty())),
         parts);
+  }
+
+  /** Prefixes a remark with a warning if skipped records are not in a dead-letter topic. */
+  private String withLoss(ConnectorInfo connector, String remark) {
+    return skipped.of(connector.name()).isEmpty() || !deadLetterTopic(connector).isEmpty()
+        ? remark
+        : "records were skipped because of errors.tolerance = all, and are not in a dead-letter topic: 'bin/milena connect logs %s' lists them%s"
+            .formatted(connector.name(), remark.isEmpty() ? "" : "; " + remark);
   }
 
   private static String remark(ConnectorInfo connector, boolean hasSeenNothing) {

@@ -102,7 +102,12 @@ public final class WorkerMain {
             connect.herder(), settings, group, admin, client, WorkerSettings.login(given));
     URI address = connect.rest().advertisedUrl();
     List<PipelineStatus> pipelines =
-        new Duties(worker, topics, new Operations(worker, new OwnRest(settings, address)), troubles)
+        new Duties(
+                worker,
+                topics,
+                new Operations(worker, new OwnRest(settings, address)),
+                troubles,
+                new SkippedRecords(worker.id(), directory.skippedRecords()))
             .begin();
     LOG.info("Worker {} of group {} is ready", worker.id(), group.name());
     String banner = banner(directory, address, pipelines);

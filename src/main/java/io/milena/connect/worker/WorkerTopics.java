@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
@@ -87,16 +88,25 @@ final class WorkerTopics {
   /** The workers that are there already. Requests are heard from now on. */
   Overview join() {
     Overview others = Overview.read(consumer, group);
-    consumer.assign(List.of(group.requests()));
+    consumer.assign(List.of(group.requests(), group.reports()));
     consumer.endOffsets(consumer.assignment()).forEach(consumer::seek);
     return others;
   }
 
-  /** Waits a while for requests to a worker; for one thread. */
-  List<WorkerRequest> requestsTo(String worker) {
+  /**
+   * Waits up to a minute for requests to a worker. Only one thread may call it.
+   *
+   * @param reports receives the other workers' reports
+   */
+  List<WorkerRequest> requestsTo(String worker, Consumer<WorkerReport> reports) {
     List<WorkerRequest> requests = new ArrayList<>();
     for (ConsumerRecord<byte[], byte[]> record : consumer.poll(Duration.ofMinutes(1))) {
-      if (Arrays.equals(record.key(), worker.getBytes(UTF_8))
+      boolean isOwn = Arrays.equals(record.key(), worker.getBytes(UTF_8));
+      if (record.topic().equals(group.reports().topic())) {
+        if (!isOwn) {
+          Messages.read(record.value(), WorkerReport.class).ifPresent(reports);
+        }
+      } else if (isOwn
           && System.currentTimeMillis() - record.timestamp() < WorkerRequest.PATIENCE.toMillis()) {
         Messages.read(record.value(), WorkerRequest.class).ifPresent(requests::add);
       }

@@ -75,7 +75,7 @@ public record Overview(List<WorkerReport> workers) {
     Map<String, Map<String, Part>> parts = new HashMap<>();
     for (WorkerReport report : workers) {
       for (PipelineStatus pipeline : report.pipelines()) {
-        newest.put(pipeline.name(), pipeline);
+        newest.merge(pipeline.name(), pipeline, (earlier, later) -> later.mergedWith(earlier));
         Map<String, Part> known = parts.computeIfAbsent(pipeline.name(), _ -> new TreeMap<>());
         for (Part part : pipeline.parts()) {
           if (part.worker().equals(report.worker())) {

@@ -1,8 +1,12 @@
 package io.milena.pipeline.message;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.Nulls;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 
 /**
  * How a pipeline is.
@@ -12,6 +16,8 @@ import java.util.List;
  * @param topics that it has read or written
  * @param deadLetterTopic empty if it has none
  * @param deadLetters how many records are there
+ * @param skippedByWorker how many records {@code errors.tolerance=all} has skipped, including dead
+ *     letters, by the worker that skipped them; absent in the reports of older workers
  * @param remark what else is to be known of it; may be empty
  * @param parts the connector and its tasks
  */
@@ -22,6 +28,7 @@ public record PipelineStatus(
     List<String> topics,
     String deadLetterTopic,
     long deadLetters,
+    @JsonSetter(nulls = Nulls.AS_EMPTY) Map<String, Long> skippedByWorker,
     String remark,
     List<Part> parts) {
 
@@ -69,6 +76,12 @@ public record PipelineStatus(
     return parts.stream().mapToLong(Part::records).sum();
   }
 
+  /** Returns how many records were skipped since the pipeline was created. */
+  @JsonProperty
+  public long skipped() {
+    return skippedByWorker.values().stream().mapToLong(Long::longValue).sum();
+  }
+
   /** That of its worst part that has one, else the remark. */
   @JsonProperty
   public String cause() {
@@ -82,6 +95,22 @@ public record PipelineStatus(
   /** The same with other parts. */
   public PipelineStatus with(List<Part> others) {
     return new PipelineStatus(
-        name, type, connector, topics, deadLetterTopic, deadLetters, remark, others);
+        name,
+        type,
+        connector,
+        topics,
+        deadLetterTopic,
+        deadLetters,
+        skippedByWorker,
+        remark,
+        others);
+  }
+
+  /** Returns this status with the larger of its own and an earlier report's skipped counts. */
+  PipelineStatus mergedWith(PipelineStatus earlier) {
+    Map<String, Long> merged = new TreeMap<>(skippedByWorker);
+    earlier.skippedByWorker.forEach((worker, count) -> merged.merge(worker, count, Math::max));
+    return new PipelineStatus(
+        name, type, connector, topics, deadLetterTopic, deadLetters, merged, remark, parts);
   }
 }

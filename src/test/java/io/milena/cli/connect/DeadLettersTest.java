@@ -28,7 +28,7 @@ class DeadLettersTest {
         producer.send(new ProducerRecord<>("a-errors", new byte[1])).get();
       }
       PipelineStatus status =
-          new PipelineStatus("a", "sink", "", List.of(), "a-errors", 1, "", List.of());
+          new PipelineStatus("a", "sink", "", List.of(), "a-errors", 1, Map.of(), "", List.of());
       try (DeadLetters first = new DeadLetters(workers, status);
           DeadLetters second = new DeadLetters(workers, status)) {
         first.takeOut(_ -> true, _ -> true);
@@ -55,7 +55,8 @@ class DeadLettersTest {
       try (DeadLetters letters =
           new DeadLetters(
               CommandLine.populateCommand(new Workers(), "--bootstrap", node.bootstrap()),
-              new PipelineStatus("a", "sink", "", List.of(), "a-errors", 2, "", List.of()))) {
+              new PipelineStatus(
+                  "a", "sink", "", List.of(), "a-errors", 2, Map.of(), "", List.of()))) {
         Predicate<Letter> outdated = letters.outdated(_ -> true);
         List<Boolean> verdicts = new ArrayList<>();
         letters.forEach(letter -> verdicts.add(outdated.test(letter)));

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.milena.pipeline.message.PipelineStatus.Part;
 import io.milena.pipeline.message.PipelineStatus.State;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class OverviewTest {
@@ -21,7 +22,7 @@ class OverviewTest {
         false,
         false,
         List.of(),
-        List.of(new PipelineStatus("p", "sink", "C", List.of(), "", 0, "", parts)));
+        List.of(new PipelineStatus("p", "sink", "C", List.of(), "", 0, Map.of(), "", parts)));
   }
 
   @Test
