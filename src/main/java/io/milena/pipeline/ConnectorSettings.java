@@ -40,6 +40,14 @@ public final class ConnectorSettings {
   private static final Pattern DEBEZIUM =
       Pattern.compile(
           "(?:io\\.debezium\\..*\\.)?(MySql|MariaDb|Postgres|SqlServer|Oracle|MongoDb)(?:Connector)?");
+
+  /** The transforms that replace NULL with a column's default unless told not to (KIP-1040). */
+  private static final Pattern REPLACING_NULL =
+      Pattern.compile(
+          "(org\\.apache\\.kafka\\.connect\\.transforms\\.|io\\.debezium\\.transforms\\.)?"
+              + "(Cast|ExtractField|HeaderFrom|InsertField|MaskField|ReplaceField|SetSchemaMetadata"
+              + "|TimestampConverter|ValueToKey|ExtractNewRecordState)(\\$(Key|Value))?");
+
   private static final Set<String> WITH_BINLOG = Set.of("MySql", "MariaDb");
   private static final Set<String> WITH_HISTORY = Set.of("MySql", "MariaDb", "SqlServer", "Oracle");
 
@@ -61,6 +69,12 @@ public final class ConnectorSettings {
       // One that a file names has none of the worker's settings.
       if (KnownConnector.simpleName(own.getOrDefault(converter, "")).matches("Json(Converter)?")) {
         all.put(converter + ".replace.null.with.default", "false");
+      }
+    }
+    for (String alias : Pipeline.items(own, "transforms")) {
+      String prefix = "transforms." + alias + ".";
+      if (REPLACING_NULL.matcher(own.getOrDefault(prefix + "type", "")).matches()) {
+        all.put(prefix + "replace.null.with.default", "false");
       }
     }
     all.put("errors.retry.timeout", "600000");
