@@ -9,6 +9,7 @@ import org.apache.kafka.common.utils.Utils;
 public final class Causes {
 
   private static final int LENGTH_MAX = 400;
+  private static final String INCOMPATIBLE = "incompatible with an earlier schema";
   private static final String CAUSED_BY = "Caused by: ";
 
   private static final Pattern PASSING =
@@ -40,6 +41,12 @@ public final class Causes {
               "history topic.* missing",
               "Set snapshot.mode = recovery if no table has changed since, or copy everything anew"
                   + " by 'bin/milena connect reset'"),
+          new Remedy(
+              INCOMPATIBLE,
+              "Once the subject's readers can"
+                  + " handle the change, set its compatibility to NONE (PUT /config/SUBJECT at the"
+                  + " registry), run 'bin/milena connect restart NAME', and restore the setting."
+                  + " Skipping is no remedy: it drops every record that has the new schema"),
           new Remedy("check the logs", "'bin/milena connect logs NAME' prints them"),
           new Remedy(
               "InvalidTopicException",
@@ -89,6 +96,11 @@ public final class Causes {
     return causes(trace).stream()
         .filter(cause -> !cause.matches("[\\w.]+\\.(Data|JsonParse)Exception: .*"))
         .anyMatch(cause -> PASSING.matcher(cause).find());
+  }
+
+  /** Returns whether a trace reports a schema that the registry rejects as incompatible. */
+  public static boolean isIncompatibleSchema(String trace) {
+    return causes(trace).stream().anyMatch(cause -> cause.contains(INCOMPATIBLE));
   }
 
   /** A text, cut off after so many characters. */

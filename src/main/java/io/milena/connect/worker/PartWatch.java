@@ -136,8 +136,18 @@ final class PartWatch {
               near.isEmpty() ? "" : ", at " + near,
               Math.max(0, Math.ceilDiv(restarts.dueMs() - nowMs, 1_000)));
     }
-    return "failed twice at %s: %s. Mend that and 'bin/milena connect restart %s', or go past such records with errors.tolerance = all"
-        .formatted(restarts.record(), Causes.sentence(trace), origin.pipeline());
+    String failure = "failed twice at %s: %s".formatted(restarts.record(), Causes.sentence(trace));
+    if (Causes.isIncompatibleSchema(trace)) {
+      return failure.replace("restart NAME", "restart " + origin.pipeline());
+    }
+    // A source has no dead-letter topic, so a record that it skips is lost.
+    return "%s. Fix that and run 'bin/milena connect restart %s'%s"
+        .formatted(
+            failure,
+            origin.pipeline(),
+            trace.contains("WorkerSinkTask")
+                ? ", or set errors.tolerance = all to move such records to a dead-letter topic"
+                : "");
   }
 
   private static boolean isIntolerance(String trace) {

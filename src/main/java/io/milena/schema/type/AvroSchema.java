@@ -13,13 +13,11 @@ import java.util.Map;
 import org.apache.avro.AvroRuntimeException;
 import org.apache.avro.NameValidator;
 import org.apache.avro.Schema;
-import org.apache.avro.SchemaCompatibility;
 import org.apache.avro.util.internal.Accessor;
 
 /** A schema of Avro's. */
 public record AvroSchema(Schema schema, String text) implements ParsedSchema {
 
-  private static final int REASONS_MAX = 50;
   private static final int NAME_MAX = 500;
   private static final JsonFactory JSON =
       JsonFactory.builder().enable(JsonReadFeature.ALLOW_JAVA_COMMENTS).build();
@@ -104,7 +102,7 @@ public record AvroSchema(Schema schema, String text) implements ParsedSchema {
     Schema written = ((AvroSchema) writer).schema;
     try {
       if (new AvroEffort().allowsComparison(schema, written)) {
-        return incompatibilities(written);
+        return AvroIncompatibilities.of(schema, written);
       }
     } catch (StackOverflowError _) {
       // Said below.
@@ -112,16 +110,5 @@ public record AvroSchema(Schema schema, String text) implements ParsedSchema {
       return List.of(String.valueOf(ambiguous.getMessage()));
     }
     return List.of("the schemas are too intricate to be compared");
-  }
-
-  private List<String> incompatibilities(Schema written) {
-    return SchemaCompatibility.checkReaderWriterCompatibility(schema, written)
-        .getResult()
-        .getIncompatibilities()
-        .stream()
-        .limit(REASONS_MAX)
-        .map(
-            each -> "%s at %s: %s".formatted(each.getType(), each.getLocation(), each.getMessage()))
-        .toList();
   }
 }
