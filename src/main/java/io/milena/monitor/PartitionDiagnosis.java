@@ -48,14 +48,7 @@ public record PartitionDiagnosis(
       for (PartitionImage partition : topic.partitions()) {
         ReplicaSetImage set = image.replicaSetOf(partition);
         if (!isWhole(set) || hindered.contains(topic.name())) {
-          suspects.add(
-              new PartitionState(
-                  topic.name(),
-                  partition.partition(),
-                  set.leader(),
-                  set.replicas(),
-                  set.isr(),
-                  set.elr()));
+          suspects.add(PartitionState.of(topic.name(), partition.partition(), set));
           minInSync.computeIfAbsent(topic.name(), this::minInSync);
         }
       }

@@ -22,12 +22,16 @@ import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.DescribeClusterOptions;
 import org.apache.kafka.clients.admin.DescribeClusterResult;
 import org.apache.kafka.clients.admin.DescribeMetadataQuorumOptions;
+import org.apache.kafka.clients.admin.ListPartitionReassignmentsOptions;
 import org.apache.kafka.clients.admin.ListTopicsOptions;
+import org.apache.kafka.clients.admin.PartitionReassignment;
 import org.apache.kafka.clients.admin.QuorumInfo;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.common.Node;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.config.TopicConfig;
+import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
 import org.jspecify.annotations.Nullable;
@@ -106,7 +110,40 @@ public record ClusterView(
         quorum,
         leaderless,
         topics.size(),
-        partitions);
+        leaderless.isEmpty() ? withReassignments(admin, partitions) : partitions);
+  }
+
+  /** Marks the replicas that reassignments are adding, which do not count as missing. */
+  private static List<PartitionState> withReassignments(
+      Admin admin, List<PartitionState> partitions) {
+    if (partitions.stream().noneMatch(PartitionState::isUnderReplicated)) {
+      return partitions;
+    }
+    Map<TopicPartition, PartitionReassignment> reassignments;
+    try {
+      reassignments =
+          Failures.await(
+              admin
+                  .listPartitionReassignments(
+                      new ListPartitionReassignmentsOptions().timeoutMs(QUORUM_TIMEOUT_MS))
+                  .reassignments(),
+              "list reassignments");
+    } catch (CliException e) {
+      if (e.getCause() instanceof AuthorizationException
+          || e.getCause() instanceof UnsupportedVersionException
+          || e.getCause() instanceof TimeoutException) {
+        // Reporting too many under-replicated partitions is better than reporting nothing.
+        return partitions;
+      }
+      throw e;
+    }
+    return partitions.stream()
+        .map(partition -> {
+          PartitionReassignment running =
+              reassignments.get(new TopicPartition(partition.topic(), partition.partition()));
+          return running == null ? partition : partition.withAdding(running.addingReplicas());
+        })
+        .toList();
   }
 
   /** With fenced nodes, unless the server is too old to tell. */
@@ -146,9 +183,9 @@ public record ClusterView(
     return partitions.stream().filter(partition -> !partition.hasLeader()).count();
   }
 
-  /** How many partitions have replicas that are not in sync. */
+  /** Returns how many partitions have fewer in-sync replicas than their replication factor. */
   public long underReplicated() {
-    return partitions.stream().filter(partition -> !partition.missing().isEmpty()).count();
+    return partitions.stream().filter(PartitionState::isUnderReplicated).count();
   }
 
   /** Nodes that run, as far as known. */

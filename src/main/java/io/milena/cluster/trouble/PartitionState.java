@@ -1,5 +1,6 @@
 package io.milena.cluster.trouble;
 
+import io.milena.metadata.image.ReplicaSetImage;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
@@ -14,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param replicas node ids, the preferred leader first
  * @param inSync node ids of the in-sync replicas
  * @param eligible node ids of further replicas that hold all committed records (ELR, KIP-966)
+ * @param adding node ids of the replicas that a reassignment in progress adds (KIP-455)
  */
 public record PartitionState(
     String topic,
@@ -21,7 +23,8 @@ public record PartitionState(
     int leader,
     List<Integer> replicas,
     List<Integer> inSync,
-    List<Integer> eligible) {
+    List<Integer> eligible,
+    List<Integer> adding) {
 
   public static final int NO_LEADER = -1;
 
@@ -29,8 +32,16 @@ public record PartitionState(
     replicas = List.copyOf(replicas);
     inSync = List.copyOf(inSync);
     eligible = List.copyOf(eligible);
+    adding = List.copyOf(adding);
   }
 
+  /** Describes a partition from the metadata of its replica set. */
+  public static PartitionState of(String topic, int partition, ReplicaSetImage set) {
+    return new PartitionState(
+        topic, partition, set.leader(), set.replicas(), set.isr(), set.elr(), set.addingReplicas());
+  }
+
+  /** Describes a partition from a topic description, which does not mention reassignments. */
   public static PartitionState of(String topic, TopicPartitionInfo info) {
     Node leader = info.leader();
     return new PartitionState(
@@ -39,7 +50,13 @@ public record PartitionState(
         leader == null || leader.isEmpty() ? NO_LEADER : leader.id(),
         ids(info.replicas()),
         ids(info.isr()),
-        ids(info.elr()));
+        ids(info.elr()),
+        List.of());
+  }
+
+  /** Returns this partition with the replicas that a reassignment adds to it. */
+  public PartitionState withAdding(List<Integer> nodes) {
+    return new PartitionState(topic, partition, leader, replicas, inSync, eligible, nodes);
   }
 
   private static List<Integer> ids(@Nullable List<Node> nodes) {
@@ -54,8 +71,22 @@ public record PartitionState(
     return leader != NO_LEADER;
   }
 
-  /** Replicas that are not in sync. */
+  /** Returns the number of replicas, without those that a reassignment is still adding. */
+  public int replicationFactor() {
+    return (int) replicas.stream().filter(node -> !adding.contains(node)).count();
+  }
+
+  /**
+   * Returns whether the ISR is smaller than the replication factor, which is Kafka's definition.
+   */
+  public boolean isUnderReplicated() {
+    return inSync.size() < replicationFactor();
+  }
+
+  /** Returns the replicas that are not in sync, without those that a reassignment is adding. */
   public List<Integer> missing() {
-    return replicas.stream().filter(node -> !inSync.contains(node)).toList();
+    return replicas.stream()
+        .filter(node -> !inSync.contains(node) && !adding.contains(node))
+        .toList();
   }
 }

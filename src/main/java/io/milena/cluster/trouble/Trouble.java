@@ -109,12 +109,12 @@ public record Trouble(
       return Kind.NO_LEADER;
     } else if (hindrance.withoutSpace()) {
       return Kind.DISK_FULL;
-    } else if (partition.inSync().size() < Math.min(min, partition.replicas().size())) {
+    } else if (partition.inSync().size() < Math.min(min, partition.replicationFactor())) {
       return Kind.BELOW_MIN_IN_SYNC;
     } else if (!hindrance.waitsFor().isEmpty()) {
       return Kind.HELD_BACK;
     }
-    return partition.missing().isEmpty() ? null : Kind.UNDER_REPLICATED;
+    return partition.isUnderReplicated() ? Kind.UNDER_REPLICATED : null;
   }
 
   /** What is known of the nodes. */
@@ -181,7 +181,7 @@ public record Trouble(
           "advances with %d of %d replicas in sync; %s"
               .formatted(
                   partition.inSync().size(),
-                  partition.replicas().size(),
+                  partition.replicationFactor(),
                   whyMissing(partition, nodes));
     };
   }

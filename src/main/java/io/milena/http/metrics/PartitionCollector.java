@@ -1,5 +1,6 @@
 package io.milena.http.metrics;
 
+import io.milena.cluster.trouble.PartitionState;
 import io.milena.http.HttpNode;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.ReplicaSetImage;
@@ -74,7 +75,11 @@ final class PartitionCollector implements MultiCollector {
             image.replicaSetOf(topic.partitions().get(replica.partition().partition()));
         inSync.add(set.isr().size(), labels);
         assigned.add(set.replicas().size(), labels);
-        underReplicated += set.isr().size() < set.targetReplicas().size() ? 1 : 0;
+        underReplicated +=
+            PartitionState.of(topic.name(), replica.partition().partition(), set)
+                    .isUnderReplicated()
+                ? 1
+                : 0;
       }
     }
     Samples byRole = new Samples("milena_replicas", "Replicas on this node, by what they are");
@@ -94,7 +99,7 @@ final class PartitionCollector implements MultiCollector {
         byRole.gauge(),
         new Samples(
                 "milena_under_replicated_partitions",
-                "Partitions led by this node with fewer in-sync replicas than assigned ones")
+                "Partitions led by this node whose ISR is smaller than their replication factor")
             .add(underReplicated)
             .gauge());
   }

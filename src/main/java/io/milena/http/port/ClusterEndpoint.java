@@ -13,7 +13,6 @@ import io.milena.http.HttpNode;
 import io.milena.http.KafkaApis;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
-import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.monitor.PartitionDiagnosis;
 import io.milena.transaction.LongTransaction;
 import io.milena.transaction.ProducerReport;
@@ -93,7 +92,7 @@ final class ClusterEndpoint {
         .put("topics", image.topicsById().size())
         .put("partitions", partitions.size())
         .put("partitions_without_leader", count(partitions, each -> !each.hasLeader()))
-        .put("partitions_under_replicated", count(partitions, each -> !each.missing().isEmpty()));
+        .put("partitions_under_replicated", count(partitions, PartitionState::isUnderReplicated));
     ArrayNode troubles = report.putArray("troubles");
     new PartitionDiagnosis(image, node.identity().staticConfig(), told.hindrances())
         .troubles(image.topicsByName().values())
@@ -143,16 +142,9 @@ final class ClusterEndpoint {
     return image.topicsByName().values().stream()
         .flatMap(topic ->
             topic.partitions().stream()
-                .map(partition -> {
-                  ReplicaSetImage set = image.replicaSetOf(partition);
-                  return new PartitionState(
-                      topic.name(),
-                      partition.partition(),
-                      set.leader(),
-                      set.replicas(),
-                      set.isr(),
-                      set.elr());
-                }))
+                .map(partition ->
+                    PartitionState.of(
+                        topic.name(), partition.partition(), image.replicaSetOf(partition))))
         .sorted(
             Comparator.comparing(PartitionState::topic).thenComparingInt(PartitionState::partition))
         .toList();

@@ -39,6 +39,16 @@ class TroubleTest {
   }
 
   @Test
+  void replicasThatAReassignmentAddsAreNotMissing() {
+    List<Integer> replicas = List.of(1, 2, 3);
+    assertThat(find(partition(0, 1, replicas, List.of(1)).withAdding(List.of(2, 3)))).isEmpty();
+    assertThat(find(partition(0, 1, replicas, List.of(1, 2)).withAdding(List.of(2)))).isEmpty();
+    assertThat(reason(partition(0, 1, List.of(1, 2, 3, 9), List.of(1, 2)).withAdding(List.of(9))))
+        .contains("2 of 3 replicas in sync", "node 3")
+        .doesNotContain("node 9");
+  }
+
+  @Test
   void fewerInSyncThanTheMinimumRefusesAcksAll() {
     List<Trouble> troubles = find(partition(0, 1, List.of(1, 2, 9), List.of(1)));
     assertThat(troubles)
@@ -58,7 +68,10 @@ class TroubleTest {
   void theReplicaThatMustComeBackIsNamed() {
     assertThat(reason(partition(0, -1, List.of(2, 3), List.of(3))))
         .contains("only node 3 has all records", "it is fenced", "start it again");
-    assertThat(reason(new PartitionState("t", 0, -1, List.of(2, 3, 9), List.of(), List.of(3, 9))))
+    assertThat(
+            reason(
+                new PartitionState(
+                    "t", 0, -1, List.of(2, 3, 9), List.of(), List.of(3, 9), List.of())))
         .contains(
             "only nodes 3, 9 have all records", "node 9 is not registered", "start one of them");
   }
@@ -139,6 +152,6 @@ class TroubleTest {
 
   private static PartitionState partition(
       int number, int leader, List<Integer> replicas, List<Integer> inSync) {
-    return new PartitionState("t", number, leader, replicas, inSync, List.of());
+    return new PartitionState("t", number, leader, replicas, inSync, List.of(), List.of());
   }
 }
