@@ -27,6 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ConfigRulesTest {
 
@@ -207,6 +208,23 @@ class ConfigRulesTest {
         .filteredOn(config -> config.name().equals("min.insync.replicas"))
         .singleElement()
         .satisfies(config -> assertThat(config.readOnly()).isFalse());
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "leader.replication.throttled.rate",
+        "follower.replication.throttled.rate",
+        "replica.alter.log.dirs.io.max.bytes.per.second"
+      })
+  void throttleIsDescribedOnlyWhileItIsSet(String name) {
+    MetadataFixture group = MetadataFixture.withNodes(1);
+    group.alter(nodeResource("0"), set(name, "1000"));
+    assertThat(EffectiveConfigs.describeNode(group.image(), NODE))
+        .anyMatch(config -> config.name().equals(name));
+    group.alter(nodeResource("0"), new ConfigChange(name, Operation.DELETE, Optional.empty()));
+    assertThat(EffectiveConfigs.describeNode(group.image(), NODE))
+        .noneMatch(config -> config.name().equals(name));
   }
 
   @Test

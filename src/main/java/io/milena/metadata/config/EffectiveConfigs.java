@@ -27,6 +27,16 @@ import org.jspecify.annotations.Nullable;
  */
 public final class EffectiveConfigs {
 
+  /**
+   * The replication throttles, which Kafka lists only while they are set. Cruise Control deletes
+   * them after a rebalance and waits until DescribeConfigs no longer returns them.
+   */
+  private static final Set<String> THROTTLES =
+      Set.of(
+          "leader.replication.throttled.rate",
+          "follower.replication.throttled.rate",
+          "replica.alter.log.dirs.io.max.bytes.per.second");
+
   private EffectiveConfigs() {}
 
   /** Every topic configuration that has a value, as it holds for a topic on this node. */
@@ -166,7 +176,9 @@ public final class EffectiveConfigs {
     List<Place> places = nodePlaces(image, staticNodeConfig);
     List<EffectiveConfig> described = new ArrayList<>();
     Set<String> set = new HashSet<>();
-    places.forEach(place -> set.addAll(place.values().keySet()));
+    places.stream()
+        .filter(place -> place.source() != ConfigSource.DEFAULT_CONFIG)
+        .forEach(place -> set.addAll(place.values().keySet()));
     for (ConfigKey key : visibleOfNode(set)) {
       List<Synonym> synonyms = new ArrayList<>();
       addPlaces(synonyms, places, synonymsOfNodeConfig(key.name), sensitive(key));
@@ -340,7 +352,10 @@ public final class EffectiveConfigs {
             .filter(name -> !known.containsKey(name))
             .map(name -> ConfigDefinitions.definition(ConfigResource.Type.BROKER, name))
             .filter(Objects::nonNull);
-    return visible(Stream.concat(known.values().stream(), others));
+    Stream<ConfigKey> listed =
+        known.values().stream()
+            .filter(key -> !THROTTLES.contains(key.name) || set.contains(key.name));
+    return visible(Stream.concat(listed, others));
   }
 
   private static boolean sensitive(ConfigKey key) {
