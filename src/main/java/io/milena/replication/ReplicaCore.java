@@ -97,8 +97,14 @@ public final class ReplicaCore {
         leaderId,
         log.view(),
         highWatermark,
-        Math.min(highWatermark, log.firstUnstableOffset().orElse(Long.MAX_VALUE)),
+        lastStableOffset(),
         keptEndOffset());
+  }
+
+  /** An open transaction whose first records were deleted blocks readers from the log start on. */
+  private long lastStableOffset() {
+    long firstUnstable = log.firstUnstableOffset().orElse(Long.MAX_VALUE);
+    return Math.min(highWatermark, Math.max(firstUnstable, log.logStartOffset()));
   }
 
   // ---- what the metadata group says

@@ -14,7 +14,8 @@ import io.milena.log.segment.LogView;
  * @param log the log's segments, log start offset, log end offset and epoch history; safe to read
  *     from any thread
  * @param highWatermark exclusive bound of what consumers may see
- * @param lastStableOffset exclusive bound for {@code read_committed}; at most {@code highWatermark}
+ * @param lastStableOffset exclusive bound for {@code read_committed}; between the log start offset
+ *     and {@code highWatermark}
  * @param keptEndOffset exclusive end of what the topic's durability mode counts as kept on this
  *     node: the log end, or with {@code fsync} what is on disk. A follower acknowledges it.
  */

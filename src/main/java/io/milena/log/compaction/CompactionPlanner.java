@@ -106,7 +106,9 @@ public final class CompactionPlanner {
       CompactionSource segment = segments.get(i);
       if (segments.get(i + 1).baseOffset() <= firstDirtyOffset) {
         cleanBytes += segment.sizeBytes();
-      } else if (segment.baseOffset() < firstUncleanableOffset) {
+      } else if (segments.get(i + 1).baseOffset() <= firstUncleanableOffset) {
+        // The end of the segment decides: the dirty part can start within a segment that also has
+        // records beyond the last stable offset, for example after DeleteRecords.
         cleanableBytes += segment.sizeBytes();
         if (segment.firstTimestampMs() >= 0) {
           earliestTimestampMs = Math.min(earliestTimestampMs, segment.firstTimestampMs());

@@ -64,6 +64,16 @@ class CompactionPlannerTest {
   }
 
   @Test
+  void segmentWithTheLogStartIsNotCleanableWhileItHasAnOpenTransaction() {
+    List<CompactionSource> segments = log("a", config(), 5, 0, -1).segments();
+    TopicPartition partition = new TopicPartition("a", 0);
+    assertThat(examine(new CompactionPlanner.Log(partition, config(), segments, 3, 5, -1)).isDue())
+        .isFalse();
+    assertThat(examine(new CompactionPlanner.Log(partition, config(), segments, 3, 10, -1)).isDue())
+        .isTrue();
+  }
+
+  @Test
   void maximumLagMakesAnAlmostCleanLogDue() {
     LogConfig lag = config("max.compaction.lag.ms", "" + (NOW - 31));
     CompactionPlanner.Candidate candidate = examine(log("a", lag, 5, 45, 30));

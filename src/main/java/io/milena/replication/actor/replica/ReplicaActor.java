@@ -390,6 +390,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
 
   private void onLeaderAnswered(ReplicaCommand.LeaderAnswered answered) {
     long recoveryPoint = log.recoveryPoint();
+    long logStartOffset = log.logStartOffset();
     FollowedAnswer followed;
     try {
       followed = core.onLeaderAnswer(answered.answer(), environment.clock().wallClockMs());
@@ -412,6 +413,10 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
           environment.checkpointSoon().run();
         }
       }
+    }
+    if (log.logStartOffset() != logStartOffset) {
+      // Otherwise deleted records would return if this node crashed and then became the leader.
+      environment.checkpointSoon().run();
     }
     if (followed instanceof FollowedAnswer.Refused(Errors error, String message)) {
       LOG.warn("{} was sent what it cannot append: {}", handle.partition(), message);

@@ -14,6 +14,7 @@ import io.milena.wire.handler.PrivateApi;
 import io.milena.wire.handler.Stages;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -130,8 +131,11 @@ public final class ProducerReportApi implements PrivateApi {
   private static Optional<ProducerReport.HeldBack> heldBack(
       Replica replica, long lastStableOffset, List<ActiveProducer> producers) {
     return producers.stream()
-        .filter(producer -> producer.openTransactionFirstOffset() == lastStableOffset)
-        .findFirst()
+        // A transaction can start below the last stable offset if its first records were deleted.
+        .filter(producer ->
+            producer.openTransactionFirstOffset() >= 0
+                && producer.openTransactionFirstOffset() <= lastStableOffset)
+        .min(Comparator.comparingLong(ActiveProducer::openTransactionFirstOffset))
         .map(producer ->
             new ProducerReport.HeldBack(
                 replica.partition(),
