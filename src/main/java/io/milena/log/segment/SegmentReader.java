@@ -115,7 +115,12 @@ public record SegmentReader(
     long from = startOffset;
     if (entry >= 0 && segment.baseOffset() + times.relativeOffset(entry) >= startOffset) {
       best = find(segment.baseOffset() + times.relativeOffset(entry));
-      from = segment.baseOffset() + times.relativeOffset(entry) + 1;
+      if (best != null && best.header().recordCount() == 0) {
+        // Compaction has emptied the indexed batch, so any earlier batch may be the newest.
+        best = null;
+      } else {
+        from = segment.baseOffset() + times.relativeOffset(entry) + 1;
+      }
     }
     Located first = find(from);
     if (first == null) {
@@ -127,7 +132,8 @@ public record SegmentReader(
       if (batch.lastOffset() >= upperBoundOffset) {
         return best;
       }
-      if (best == null || batch.maxTimestamp() > best.header().maxTimestamp()) {
+      if (batch.recordCount() > 0
+          && (best == null || batch.maxTimestamp() > best.header().maxTimestamp())) {
         best = new Located((int) scanner.position(), batch);
       }
     }
