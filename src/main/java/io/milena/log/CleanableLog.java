@@ -5,6 +5,8 @@ import io.milena.log.compaction.CompactionPlanner;
 import io.milena.log.compaction.CompactionSource;
 import io.milena.log.compaction.LogCompactor;
 import io.milena.log.producer.ProducerStates;
+import io.milena.log.segment.CompactionState;
+import io.milena.log.segment.LogFailedException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Comparator;
@@ -12,15 +14,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 
 /**
  * A compacted log at one moment: whether compacting it is due, and how to. Taken on the log's
  * owner, compacted on any other thread; only one at a time may be compacted for a log.
  */
 public final class CleanableLog {
-
-  /** Name of the file in a data directory that says how far each log has been compacted. */
-  public static final String CHECKPOINT_FILE = CompactionPlanner.CHECKPOINT_FILE;
 
   /** Preset of {@code log.cleaner.dedupe.buffer.size}; Kafka's is 128 MB. */
   public static final long DEDUPE_BUFFER_BYTES_DEFAULT = LogCompactor.DEDUPE_BUFFER_BYTES_DEFAULT;
@@ -30,15 +31,24 @@ public final class CleanableLog {
   /** Of the log when it was looked at: it may have been moved to another disk since. */
   private final Path directory;
 
+  private final int truncations;
+  private final long purgeLimit;
+  private final long highWatermark;
+  private final boolean compactable;
   private final CompactionPlanner.Candidate candidate;
   private final Map<Long, ProducerStates.LastBatch> producers;
 
   private CleanableLog(
       PartitionLog log,
+      long highWatermark,
       CompactionPlanner.Candidate candidate,
       Map<Long, ProducerStates.LastBatch> producers) {
     this.log = log;
     this.directory = log.directory();
+    this.truncations = log.truncations();
+    this.purgeLimit = log.purgeLimit();
+    this.highWatermark = highWatermark;
+    this.compactable = log.isCompactable();
     this.candidate = candidate;
     this.producers = producers;
   }
@@ -70,11 +80,11 @@ public final class CleanableLog {
    * Looks at a log, and first rolls its active segment if that has become too old to wait for. On
    * the log's owner only.
    *
-   * @param lastStableOffset exclusive bound of what may be compacted; an older one is safe
-   * @param checkpointOffset where the last compaction ended, or -1
+   * @param lastStableOffset exclusive bound of what may be compacted
+   * @param highWatermark the high watermark at the same moment
    */
   public static CleanableLog survey(
-      PartitionLog log, long lastStableOffset, long checkpointOffset, long nowMs) {
+      PartitionLog log, long lastStableOffset, long highWatermark, long nowMs) {
     log.rollForCompaction(nowMs);
     CompactionPlanner.Candidate candidate =
         CompactionPlanner.examine(
@@ -84,9 +94,10 @@ public final class CleanableLog {
                 log.compactionSources(),
                 log.logStartOffset(),
                 lastStableOffset,
-                checkpointOffset),
+                log.view().compaction().cleanOffset()),
             nowMs);
-    return new CleanableLog(log, candidate, candidate.isDue() ? log.lastBatches() : Map.of());
+    return new CleanableLog(
+        log, highWatermark, candidate, candidate.isDue() ? log.lastBatches() : Map.of());
   }
 
   /** The one to compact next: the most overdue, else the dirtiest; empty when none is due. */
@@ -100,7 +111,7 @@ public final class CleanableLog {
 
   /** Whether there is enough to compact, by size or by age. */
   public boolean isDue() {
-    return candidate.isDue();
+    return compactable && candidate.isDue();
   }
 
   /**
@@ -117,21 +128,63 @@ public final class CleanableLog {
             .compact(
                 candidate,
                 producers,
+                purgeLimit,
+                highWatermark,
                 nowMs,
-                (baseOffsets, endOffset) -> swap(owner, baseOffsets, endOffset, nowMs));
+                (baseOffsets, endOffset, compactedOffset, purgedOffset) ->
+                    change(
+                        owner,
+                        state -> state.compacted(compactedOffset, purgedOffset),
+                        purgedOffset,
+                        owned -> owned.replaceSegments(directory, baseOffsets, endOffset, nowMs)));
+    boolean completed =
+        outcome.completed()
+            && change(owner, state -> state.cleanedTo(outcome.cleanedToOffset()), 0, _ -> true);
     return new Result(
-        outcome.cleanedToOffset(),
-        outcome.completed(),
-        outcome.bytesRead(),
-        outcome.bytesWritten());
+        outcome.cleanedToOffset(), completed, outcome.bytesRead(), outcome.bytesWritten());
   }
 
-  private boolean swap(Owner owner, List<Long> baseOffsets, long endOffset, long nowMs)
+  /**
+   * Stores a new compaction state and then makes the change that it describes, on the log's owner.
+   *
+   * @param purgedOffset the offset after the last record that the change purges, or 0
+   * @return false if the compaction must stop because the log or its purge limit has changed
+   */
+  private boolean change(
+      Owner owner,
+      UnaryOperator<CompactionState> nextState,
+      long purgedOffset,
+      Predicate<PartitionLog> change)
       throws IOException, InterruptedException {
-    boolean[] swapped = new boolean[1];
-    owner.run(
-        owned -> swapped[0] = owned.replaceSegments(directory, baseOffsets, endOffset, nowMs));
-    return swapped[0];
+    boolean[] changed = new boolean[1];
+    LogFailedException[] shortage = new LogFailedException[1];
+    owner.run(owned -> {
+      if (owned != log || !isSameLog() || purgedOffset > owned.purgeLimit()) {
+        return;
+      }
+      try {
+        owned.updateCompaction(nextState.apply(owned.view().compaction()));
+      } catch (LogFailedException failure) {
+        if (failure.kind() != LogFailedException.Kind.SHORTAGE) {
+          throw failure;
+        }
+        // Nothing has changed yet, so a full disk need not take the replica offline.
+        shortage[0] = failure;
+        return;
+      }
+      changed[0] = change.test(owned);
+    });
+    if (shortage[0] != null && shortage[0].getCause() instanceof IOException cause) {
+      throw cause;
+    }
+    return changed[0];
+  }
+
+  /** A log that was truncated and has grown again can have other records in equal segments. */
+  private boolean isSameLog() {
+    return log.directory().equals(directory)
+        && log.truncations() == truncations
+        && log.isCompactable();
   }
 
   /**
@@ -140,7 +193,7 @@ public final class CleanableLog {
    * only.
    */
   public boolean isOutdated() {
-    if (!log.directory().equals(directory)) {
+    if (!isSameLog()) {
       return true;
     }
     List<CompactionSource> sources = log.compactionSources();

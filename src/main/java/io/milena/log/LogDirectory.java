@@ -3,7 +3,6 @@ package io.milena.log;
 import static java.util.Objects.requireNonNull;
 
 import io.milena.files.AtomicFileWriter;
-import io.milena.log.compaction.CompactionPlanner;
 import io.milena.log.recovery.OpenState;
 import io.milena.log.segment.LogFailedException;
 import io.milena.log.segment.LogFiles;
@@ -494,15 +493,6 @@ public final class LogDirectory implements AutoCloseable {
 
   public void writeHighWatermarks(Map<TopicPartition, Long> offsets) {
     write(HIGH_WATERMARKS, offsets);
-  }
-
-  /** How far compaction has come in each log. */
-  public Map<TopicPartition, Long> cleanerOffsets() {
-    return read(CompactionPlanner.CHECKPOINT_FILE);
-  }
-
-  public void writeCleanerOffsets(Map<TopicPartition, Long> offsets) {
-    write(CompactionPlanner.CHECKPOINT_FILE, offsets);
   }
 
   /** What the checkpoints say about one log, to open it with. */

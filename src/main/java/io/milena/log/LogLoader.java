@@ -11,6 +11,7 @@ import io.milena.log.recovery.OpenState;
 import io.milena.log.recovery.RecoveryReport;
 import io.milena.log.recovery.RecoveryScan;
 import io.milena.log.segment.BatchScanner;
+import io.milena.log.segment.CompactionState;
 import io.milena.log.segment.DamagedRecordsException;
 import io.milena.log.segment.LeaderEpochHistory;
 import io.milena.log.segment.LogFailedException;
@@ -55,6 +56,7 @@ public final class LogLoader {
   final ProducerSnapshots snapshots;
   LeaderEpochHistory epochs;
   final LeaderEpochHistory savedEpochs;
+  final CompactionState compaction;
   long logStartOffset;
   long logEndOffset;
 
@@ -79,6 +81,7 @@ public final class LogLoader {
     this.snapshots = ProducerSnapshots.of(directory, names);
     this.savedEpochs = names.contains(EPOCHS_FILE) ? readEpochs() : LeaderEpochHistory.EMPTY;
     this.epochs = savedEpochs;
+    this.compaction = CompactionStateFile.read(directory);
   }
 
   /**

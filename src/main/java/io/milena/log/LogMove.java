@@ -65,6 +65,8 @@ public final class LogMove {
         target.path().resolve(LogFiles.uniqueName(source.partition(), LogFiles.FUTURE_DIRECTORY));
     this.target = target.logPath(source.partition());
     this.clock = clock;
+    // Otherwise the copy could get a record and miss the tombstone that was purged meanwhile.
+    source.setMoving(true);
   }
 
   /** Bytes that have been copied so far. Any thread. */
@@ -190,6 +192,7 @@ public final class LogMove {
     }
     to.advanceLogStartOffset(from.logStartOffset());
     to.adoptProducers(owned);
+    to.updateCompaction(from.compaction());
     to.close();
     rename(future, target);
     PartitionLog reopened;
@@ -208,6 +211,7 @@ public final class LogMove {
       throw failure;
     }
     onMoved.accept(owned.switchTo(reopened, highWatermark));
+    source.setMoving(false);
     return Finished.MOVED;
   }
 
@@ -220,6 +224,7 @@ public final class LogMove {
   public void abandon() {
     PartitionLog now = copy;
     copy = null;
+    source.setMoving(false);
     try {
       if (now != null && Files.exists(future)) {
         now.delete();

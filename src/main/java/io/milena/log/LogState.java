@@ -5,6 +5,7 @@ import io.milena.log.batch.LogConfig;
 import io.milena.log.producer.ProducerReplay;
 import io.milena.log.producer.ProducerSnapshots;
 import io.milena.log.producer.ProducerStates;
+import io.milena.log.segment.CompactionState;
 import io.milena.log.segment.ForceFailedException;
 import io.milena.log.segment.LeaderEpochHistory;
 import io.milena.log.segment.LogFailedException;
@@ -35,6 +36,9 @@ final class LogState {
   long logStartOffset;
   long logEndOffset;
   LeaderEpochHistory epochs;
+
+  /** Changed only by {@link #saveCompaction}. */
+  CompactionState compaction;
 
   /** How often files have been created, removed or replaced, by this process or before. */
   int directoryChanges = 1;
@@ -70,6 +74,7 @@ final class LogState {
     this.logEndOffset = loaded.logEndOffset;
     this.epochs = loaded.epochs;
     this.savedEpochs = loaded.savedEpochs;
+    this.compaction = loaded.compaction;
     this.view = newView();
   }
 
@@ -101,7 +106,16 @@ final class LogState {
         active.sizeBytes(),
         active.heapOffsetIndex(),
         active.heapTimeIndex(),
-        epochs);
+        epochs,
+        compaction);
+  }
+
+  /** Durably stores a compaction state, unless it is the current one. Does not publish. */
+  void saveCompaction(CompactionState state) throws IOException {
+    if (!state.equals(compaction)) {
+      CompactionStateFile.write(directory, state);
+      compaction = state;
+    }
   }
 
   /** Makes a later offset the first that can be read. Does not publish. */

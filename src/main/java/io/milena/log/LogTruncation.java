@@ -1,10 +1,12 @@
 package io.milena.log;
 
+import io.milena.log.segment.CompactionState;
 import io.milena.log.segment.LeaderEpochHistory;
 import io.milena.log.segment.LogFailedException;
 import io.milena.log.segment.Segment;
 import io.milena.log.segment.SegmentReader;
 import java.io.IOException;
+import java.util.List;
 
 /** Takes back the end of a log. */
 final class LogTruncation {
@@ -55,7 +57,12 @@ final class LogTruncation {
   static void startAnew(LogState log, long offset) {
     try {
       log.truncations++;
-      for (Segment segment : log.segments.array()) {
+      // The newest files go first, so that a crash leaves a valid prefix of the log. A remaining
+      // suffix would look like a complete log whose start had been deleted.
+      for (long snapshot : log.snapshots.offsets()) {
+        log.snapshots.delete(snapshot);
+      }
+      for (Segment segment : List.of(log.segments.array()).reversed()) {
         log.expire(segment, 0);
       }
       log.segments.restart(
@@ -65,11 +72,12 @@ final class LogTruncation {
       log.logEndOffset = offset;
       log.recoveryPoint = offset;
       log.epochs = LeaderEpochHistory.EMPTY;
-      for (long snapshot : log.snapshots.offsets()) {
-        log.snapshots.delete(snapshot);
-      }
       log.producers.reset(offset);
-      log.publish();
+      try {
+        log.saveCompaction(CompactionState.NONE);
+      } finally {
+        log.publish();
+      }
       log.noteEpochs();
     } catch (IOException e) {
       throw LogFailedException.of(log.directory, "starting anew at offset " + offset, e);

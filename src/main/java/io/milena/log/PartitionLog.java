@@ -13,6 +13,7 @@ import io.milena.log.producer.ProducerStates;
 import io.milena.log.recovery.OpenState;
 import io.milena.log.recovery.RecoveryReport;
 import io.milena.log.segment.BatchScanner;
+import io.milena.log.segment.CompactionState;
 import io.milena.log.segment.DamagedRecordsException;
 import io.milena.log.segment.LogFailedException;
 import io.milena.log.segment.LogFiles;
@@ -56,6 +57,12 @@ public final class PartitionLog implements ReplicatedLog {
 
   /** Null until something is appended, which to most of some thousand logs nothing is. */
   private @Nullable LogAppender appender;
+
+  /** See {@link #limitPurges}. */
+  private long purgeLimit = Long.MAX_VALUE;
+
+  /** Whether a {@link LogMove} is copying the log, which suspends compaction. */
+  private volatile boolean moving;
 
   /**
    * @param log ready to use
@@ -454,6 +461,38 @@ public final class PartitionLog implements ReplicatedLog {
 
   // ---- compaction
 
+  /**
+   * Durably replaces the record of what compaction has removed from this log.
+   *
+   * @throws LogFailedException if the state cannot be written; the log is unchanged
+   */
+  @Override
+  public void updateCompaction(CompactionState state) {
+    if (state.equals(log.compaction)) {
+      return;
+    }
+    try {
+      log.saveCompaction(state);
+      log.publish();
+    } catch (IOException e) {
+      throw LogFailedException.of(log.directory, "writing " + CompactionStateFile.NAME, e);
+    }
+  }
+
+  /** Makes compaction keep the tombstones and transaction markers at and after an offset. */
+  public void limitPurges(long offset) {
+    purgeLimit = offset;
+  }
+
+  long purgeLimit() {
+    return purgeLimit;
+  }
+
+  /** Returns false while the log is being moved, or is a partial copy of a compacted log. */
+  boolean isCompactable() {
+    return !moving && !log.compaction.isPartial(log.logEndOffset);
+  }
+
   /** The segments as compaction plans with them, the active one last. */
   List<CompactionSource> compactionSources() {
     return SegmentReplacement.sources(log);
@@ -509,6 +548,11 @@ public final class PartitionLog implements ReplicatedLog {
   }
 
   // ---- moving to another directory
+
+  /** Suspends or resumes compaction for a move. Any thread may call this method. */
+  void setMoving(boolean isMoving) {
+    moving = isMoving;
+  }
 
   /** How often something has been taken back from the end, since the log was opened. */
   int truncations() {

@@ -1,6 +1,7 @@
 package io.milena.log;
 
 import io.milena.log.segment.CheckBudget;
+import io.milena.log.segment.CompactionState;
 import io.milena.log.segment.FileRegion;
 import io.milena.log.segment.LeaderEpochHistory;
 import io.milena.log.segment.LogFiles;
@@ -36,6 +37,7 @@ final class PublishedView implements LogView {
   private final SegmentIndex activeOffsets;
   private final SegmentIndex activeTimes;
   private final LeaderEpochHistory epochs;
+  private final CompactionState compaction;
 
   PublishedView(
       Segment[] segments,
@@ -45,7 +47,8 @@ final class PublishedView implements LogView {
       int activeSizeBytes,
       SegmentIndex activeOffsets,
       SegmentIndex activeTimes,
-      LeaderEpochHistory epochs) {
+      LeaderEpochHistory epochs,
+      CompactionState compaction) {
     this.segments = segments;
     this.sealedBytes = sealedBytes;
     this.logStartOffset = logStartOffset;
@@ -54,6 +57,12 @@ final class PublishedView implements LogView {
     this.activeOffsets = activeOffsets;
     this.activeTimes = activeTimes;
     this.epochs = epochs;
+    this.compaction = compaction;
+  }
+
+  @Override
+  public CompactionState compaction() {
+    return compaction;
   }
 
   @Override

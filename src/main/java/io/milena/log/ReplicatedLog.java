@@ -1,6 +1,7 @@
 package io.milena.log;
 
 import io.milena.log.batch.AppendOutcome;
+import io.milena.log.segment.CompactionState;
 import io.milena.log.segment.LogView;
 import java.util.OptionalLong;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -49,4 +50,7 @@ public interface ReplicatedLog {
 
   /** See {@link PartitionLog#advanceLogStartOffset}. */
   void advanceLogStartOffset(long offset);
+
+  /** See {@link PartitionLog#updateCompaction}. */
+  void updateCompaction(CompactionState state);
 }

@@ -26,6 +26,13 @@ public sealed interface FollowedAnswer {
   record Truncated(long fromOffset, long toOffset, long highWatermark) implements FollowedAnswer {}
 
   /**
+   * The log was discarded and is being copied again, see {@link CompactedCopy}.
+   *
+   * @param fromOffset the log end offset before the rebuild
+   */
+  record Rebuilding(long fromOffset) implements FollowedAnswer {}
+
+  /**
    * A batch was refused; those before it are in the log.
    *
    * @param error CORRUPT_MESSAGE, or another if the leader sent what was not asked for

@@ -25,6 +25,15 @@ final class Follower {
   /** The newest time at which it is known to have kept all that the leader had. */
   long caughtUpNanos;
 
+  /**
+   * The log end offset that it last reported while out of the ISR, or {@link #UNKNOWN}. Unlike
+   * {@link #logEndOffset}, this offset decreases when the follower is rebuilt.
+   */
+  long catchUpOffset = UNKNOWN;
+
+  /** The time at which {@link #catchUpOffset} last changed. */
+  long catchUpNanos;
+
   private long fetchedNanos;
   private long leaderEndWhenFetched = UNKNOWN;
 
@@ -64,6 +73,10 @@ final class Follower {
     } else if (leaderEndWhenFetched >= 0 && keptEndOffset >= leaderEndWhenFetched) {
       // It has what the leader had at the fetch before this one.
       caughtUpNanos = later(caughtUpNanos, fetchedNanos);
+    }
+    if (!inSync && position.logEndOffset() != catchUpOffset) {
+      catchUpOffset = position.logEndOffset();
+      catchUpNanos = position.nowNanos();
     }
     fetchedNanos = position.nowNanos();
     leaderEndWhenFetched = leaderEndOffset;

@@ -1,5 +1,6 @@
 package io.milena.replication;
 
+import io.milena.log.segment.CompactionState;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.jspecify.annotations.Nullable;
@@ -17,6 +18,8 @@ import org.jspecify.annotations.Nullable;
  * @param logStartOffset the leader's first offset
  * @param diverging where the leader's log differs from the follower's, or null when it does not;
  *     there are no records with it
+ * @param compaction which records the leader's log may lack; may be {@link CompactionState#NONE} if
+ *     the position is not below its compacted offset
  * @param records whole batches from the position on, up to the leader's log end; a last batch that
  *     is cut off is ignored; empty when there is none
  */
@@ -28,4 +31,5 @@ public record LeaderAnswer(
     long highWatermark,
     long logStartOffset,
     @Nullable DivergingEpoch diverging,
+    CompactionState compaction,
     MemoryRecords records) {}

@@ -102,6 +102,7 @@ public final class LeaderProgress {
       boolean inSync = inSyncReplicas.contains(node);
       if (inSync) {
         follower.joining = false;
+        follower.catchUpOffset = Follower.UNKNOWN;
       }
       if (inSync != follower.inSync) {
         follower.reported = false;
@@ -203,6 +204,25 @@ public final class LeaderProgress {
       }
     }
     return smallest;
+  }
+
+  /**
+   * Returns the offset from which the leader keeps expired tombstones and markers, because a
+   * follower is catching up and a purge would restart its copy (see {@link CompactedCopy}). The
+   * limit only ensures that a slow copy finishes. Correctness does not depend on it.
+   *
+   * @param purgedOffset the purged offset of the leader's log
+   * @param stallMaxNanos a follower that makes no progress for this long is no longer waited for
+   */
+  public long purgeLimit(long purgedOffset, long nowNanos, long stallMaxNanos) {
+    long limit = Long.MAX_VALUE;
+    for (Follower follower : followers) {
+      if (follower.catchUpOffset != Follower.UNKNOWN
+          && nowNanos - follower.catchUpNanos <= stallMaxNanos) {
+        limit = Math.min(limit, follower.catchUpOffset < purgedOffset ? 0 : follower.catchUpOffset);
+      }
+    }
+    return limit;
   }
 
   /**

@@ -98,13 +98,18 @@ public final class ReplicaCore {
         log.view(),
         highWatermark,
         lastStableOffset(),
-        keptEndOffset());
+        // A partial copy acknowledges nothing, so that it cannot join the ISR of a shorter log.
+        isPartialCopy() ? 0 : keptEndOffset());
   }
 
   /** An open transaction whose first records were deleted blocks readers from the log start on. */
   private long lastStableOffset() {
     long firstUnstable = log.firstUnstableOffset().orElse(Long.MAX_VALUE);
     return Math.min(highWatermark, Math.max(firstUnstable, log.logStartOffset()));
+  }
+
+  private boolean isPartialCopy() {
+    return log.view().compaction().isPartial(log.logEndOffset());
   }
 
   // ---- what the metadata group says
@@ -129,6 +134,9 @@ public final class ReplicaCore {
     }
     LeaderProgress current = progress;
     if (current == null || epoch > leaderEpoch) {
+      if (isPartialCopy()) {
+        CompactedCopy.makeAuthoritative(log, epoch);
+      }
       // Who waits goes on waiting where this node led before: its records are still in the log.
       role = ReplicaRole.LEADER;
       leaderEpoch = epoch;
@@ -370,6 +378,13 @@ public final class ReplicaCore {
     }
   }
 
+  /** See {@link LeaderProgress#purgeLimit}; a replica that does not lead has no limit. */
+  public long purgeLimit(long nowNanos, long stallMaxNanos) {
+    return progress == null
+        ? Long.MAX_VALUE
+        : progress.purgeLimit(log.view().compaction().purgedOffset(), nowNanos, stallMaxNanos);
+  }
+
   /**
    * Moves the log start offset forward (DeleteRecords).
    *
@@ -436,9 +451,38 @@ public final class ReplicaCore {
     return switch (answer.error()) {
       case OFFSET_OUT_OF_RANGE -> beginAnew(answer.logStartOffset());
       case NONE ->
-          answer.diverging() == null ? append(answer, nowMs) : truncate(answer.diverging());
+          answer.diverging() == null
+              ? continueOrRebuild(answer, nowMs)
+              : truncate(answer.diverging(), answer);
       default -> FollowedAnswer.Unchanged.UNCHANGED;
     };
+  }
+
+  private FollowedAnswer continueOrRebuild(LeaderAnswer answer, long nowMs) {
+    long end = log.logEndOffset();
+    if (!CompactedCopy.mustRebuild(
+        log.view().compaction(), end, answer.compaction(), leaderEpoch)) {
+      return append(answer, false, nowMs);
+    }
+    FollowedAnswer rebuilding = rebuild(answer);
+    if (log.logEndOffset() != end) {
+      return rebuilding;
+    }
+    // The follower had nothing from the leader's log start on, so the records still fit.
+    FollowedAnswer appended = append(answer, true, nowMs);
+    return appended instanceof FollowedAnswer.Unchanged
+        ? FollowedAnswer.Followed.FOLLOWED
+        : appended;
+  }
+
+  private FollowedAnswer rebuild(LeaderAnswer answer) {
+    long end = log.logEndOffset();
+    try {
+      log.truncateFullyAndStartAt(answer.logStartOffset());
+    } finally {
+      setHighWatermark(Math.clamp(highWatermark, log.logStartOffset(), log.logEndOffset()));
+    }
+    return new FollowedAnswer.Rebuilding(end);
   }
 
   private FollowedAnswer beginAnew(long leaderLogStartOffset) {
@@ -455,7 +499,7 @@ public final class ReplicaCore {
    * What lies before may still differ in an epoch that only one of them knows; the next fetch shows
    * it.
    */
-  private FollowedAnswer truncate(DivergingEpoch diverging) {
+  private FollowedAnswer truncate(DivergingEpoch diverging, LeaderAnswer answer) {
     long end = log.logEndOffset();
     long before = highWatermark;
     long target =
@@ -474,10 +518,14 @@ public final class ReplicaCore {
           partition + " ends at " + end + " and cannot truncate to " + diverging);
     }
     setHighWatermark(Math.clamp(before, log.logStartOffset(), log.logEndOffset()));
+    if (isPartialCopy()) {
+      // The truncated records had superseded others, which compaction has removed.
+      rebuild(answer);
+    }
     return new FollowedAnswer.Truncated(end, log.logEndOffset(), before);
   }
 
-  private FollowedAnswer append(LeaderAnswer answer, long nowMs) {
+  private FollowedAnswer append(LeaderAnswer answer, boolean fromNothing, long nowMs) {
     long end = log.logEndOffset();
     long start = log.logStartOffset();
     AppendOutcome.@Nullable Rejected refused = null;
@@ -485,6 +533,9 @@ public final class ReplicaCore {
       if (start == end) {
         beginWithin(answer);
       }
+      log.updateCompaction(
+          CompactedCopy.beforeAppend(
+              log.view().compaction(), end, fromNothing, answer.compaction(), leaderEpoch));
       refused =
           log.appendAsFollower(answer.records(), nowMs) instanceof AppendOutcome.Rejected rejected
               ? rejected

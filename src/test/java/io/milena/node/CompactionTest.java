@@ -2,6 +2,7 @@ package io.milena.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.log.CompactionStateFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -93,10 +94,10 @@ class CompactionTest {
       expected = fill(node, "table", 6_000, 1);
       Await.until(() -> logBytes("table-0") < 2L * SEGMENT_BYTES, "the log shrinks");
       assertThat(table(node, "table")).isEqualTo(expected);
-      Path checkpoint = data.resolve("partitions/cleaner-offset-checkpoint");
+      Path log = data.resolve("partitions/table-0");
       // It is written after the log has shrunk.
       Await.until(
-          () -> Files.exists(checkpoint) && Files.readString(checkpoint).contains("table 0 "),
+          () -> CompactionStateFile.read(log).cleanOffset() > 0,
           "how far the log is clean is noted");
     }
     try (TestNode node = TestNode.start(data, EAGER)) {

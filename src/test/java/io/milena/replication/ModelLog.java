@@ -2,6 +2,7 @@ package io.milena.replication;
 
 import io.milena.log.ReplicatedLog;
 import io.milena.log.batch.AppendOutcome;
+import io.milena.log.segment.CompactionState;
 import io.milena.log.segment.FileRegion;
 import io.milena.log.segment.LeaderEpochHistory;
 import io.milena.log.segment.LogView;
@@ -28,7 +29,22 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 final class ModelLog implements ReplicatedLog, LogView {
 
   /** One batch as it is stored. */
-  record Batch(long baseOffset, long lastOffset, int epoch, byte[] bytes) {}
+  record Batch(long baseOffset, long lastOffset, int epoch, byte[] bytes) {
+    static Batch of(MutableRecordBatch batch) {
+      ByteBuffer bytes = ByteBuffer.allocate(batch.sizeInBytes());
+      batch.writeTo(bytes);
+      return new Batch(
+          batch.baseOffset(), batch.lastOffset(), batch.partitionLeaderEpoch(), bytes.array());
+    }
+
+    MemoryRecords records() {
+      return MemoryRecords.readableRecords(ByteBuffer.wrap(bytes));
+    }
+
+    MutableRecordBatch decoded() {
+      return records().batches().iterator().next();
+    }
+  }
 
   private final List<Batch> batches = new ArrayList<>();
   private LeaderEpochHistory epochs = LeaderEpochHistory.EMPTY;
@@ -37,6 +53,16 @@ final class ModelLog implements ReplicatedLog, LogView {
   private long recoveryPoint;
   private long replicatedBelow;
   private BooleanSupplier failing = () -> false;
+  private CompactionState compaction = CompactionState.NONE;
+  private final ReplicationFault fault;
+
+  ModelLog() {
+    this(ReplicationFault.NONE);
+  }
+
+  ModelLog(ReplicationFault fault) {
+    this.fault = fault;
+  }
 
   /** Before each batch of a leader is appended, this says whether the disk is full. */
   void failWhen(BooleanSupplier isFailing) {
@@ -49,17 +75,20 @@ final class ModelLog implements ReplicatedLog, LogView {
         Arrays.stream(values)
             .map(value -> new SimpleRecord(0, null, value))
             .toArray(SimpleRecord[]::new);
-    MemoryRecords batch = MemoryRecords.withRecords(logEndOffset, Compression.NONE, epoch, records);
+    return appendAsLeader(
+        MemoryRecords.withRecords(logEndOffset, Compression.NONE, epoch, records));
+  }
+
+  /** Appends one batch that was built for the log end offset, and returns its base offset. */
+  long appendAsLeader(MemoryRecords batch) {
     long base = logEndOffset;
     add(batch.batches().iterator().next());
     return base;
   }
 
   private void add(MutableRecordBatch batch) {
-    ByteBuffer bytes = ByteBuffer.allocate(batch.sizeInBytes());
-    batch.writeTo(bytes);
     int epoch = batch.partitionLeaderEpoch();
-    batches.add(new Batch(batch.baseOffset(), batch.lastOffset(), epoch, bytes.array()));
+    batches.add(Batch.of(batch));
     if (epoch > epochs.latestEpoch()) {
       epochs = epochs.with(epoch, batch.baseOffset());
     }
@@ -145,7 +174,8 @@ final class ModelLog implements ReplicatedLog, LogView {
         return new AppendOutcome.Rejected(
             Errors.OFFSET_OUT_OF_RANGE, batch.baseOffset() + " is below the log end");
       }
-      if (failing.getAsBoolean()) {
+      // An empty batch may be a new leader's. Its failure would take the replica offline instead.
+      if (batch.countOrNull() > 0 && failing.getAsBoolean()) {
         // The batches before it stay, and nothing of this one.
         throw new UncheckedIOException(new IOException("the disk is full"));
       }
@@ -180,6 +210,7 @@ final class ModelLog implements ReplicatedLog, LogView {
   @Override
   public void truncateFullyAndStartAt(long offset) {
     batches.clear();
+    compaction = CompactionState.NONE;
     epochs = LeaderEpochHistory.EMPTY;
     logStartOffset = offset;
     logEndOffset = offset;
@@ -196,6 +227,26 @@ final class ModelLog implements ReplicatedLog, LogView {
       epochs = epochs.truncatedFromStart(offset);
       batches.removeIf(batch -> batch.lastOffset() < offset);
     }
+  }
+
+  @Override
+  public CompactionState compaction() {
+    return compaction;
+  }
+
+  @Override
+  public void updateCompaction(CompactionState state) {
+    compaction = state;
+  }
+
+  /** Returns the state that this log reports to followers when it leads. */
+  CompactionState reportedCompaction() {
+    return switch (fault) {
+      case PURGES_NOT_REPORTED -> CompactionState.NONE;
+      case PURGE_DURING_REBUILD_IGNORED ->
+          CompactionState.of(compaction.compactedOffset(), compaction.purgedOffset(), 0);
+      default -> compaction;
+    };
   }
 
   @Override

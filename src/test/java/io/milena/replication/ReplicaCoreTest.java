@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.milena.log.batch.AppendOutcome;
 import io.milena.log.batch.LogConfig;
+import io.milena.log.segment.CompactionState;
 import io.milena.log.segment.LogView;
 import java.util.List;
 import java.util.Map;
@@ -69,6 +70,7 @@ class ReplicaCoreTest {
         highWatermark,
         leaderLog.logStartOffset(),
         diverging,
+        CompactionState.NONE,
         records);
   }
 
@@ -127,7 +129,15 @@ class ReplicaCoreTest {
     assertThat(core.onLeaderAnswer(first, 0)).isEqualTo(FollowedAnswer.Unchanged.UNCHANGED);
     LeaderAnswer lateCut =
         new LeaderAnswer(
-            3, 0, -1, Errors.NONE, 0, 0, new DivergingEpoch(-1, 0), MemoryRecords.EMPTY);
+            3,
+            0,
+            -1,
+            Errors.NONE,
+            0,
+            0,
+            new DivergingEpoch(-1, 0),
+            CompactionState.NONE,
+            MemoryRecords.EMPTY);
     assertThat(core.onLeaderAnswer(lateCut, 0)).isEqualTo(FollowedAnswer.Unchanged.UNCHANGED);
     core.follow(4, 3);
     assertThat(core.onLeaderAnswer(answer(3, 5), 0)).isEqualTo(FollowedAnswer.Unchanged.UNCHANGED);

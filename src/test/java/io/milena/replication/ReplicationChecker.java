@@ -5,8 +5,10 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import org.apache.kafka.common.TopicIdPartition;
+import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
 
 /** What must hold of simulated replicas, checked as it happens. */
@@ -27,7 +29,15 @@ final class ReplicationChecker {
   private record Shown(long first, long newest) {}
 
   private final Map<TopicIdPartition, Partition> partitions = new HashMap<>();
+  private final boolean compacted;
   private long acknowledgedCount;
+
+  /**
+   * @param compacted whether replicas may lack committed records because of compaction
+   */
+  ReplicationChecker(boolean compacted) {
+    this.compacted = compacted;
+  }
 
   long acknowledgedCount() {
     return acknowledgedCount;
@@ -67,6 +77,13 @@ final class ReplicationChecker {
           "%s has taken back what it showed of %s: high watermark %d, log end %d"
               .formatted(who, key, view.highWatermark(), log.logEndOffset()));
     }
+    if (view.lastStableOffset() < log.logStartOffset()
+        || view.lastStableOffset() > view.highWatermark()) {
+      throw new AssertionError(
+          "%s has last stable offset %d of %s with log start offset %d and high watermark %d"
+              .formatted(
+                  who, view.lastStableOffset(), key, log.logStartOffset(), view.highWatermark()));
+    }
     for (ModelLog.Batch batch : log.batches()) {
       if (batch.lastOffset() < shownTo || batch.lastOffset() >= view.highWatermark()) {
         continue;
@@ -79,7 +96,7 @@ final class ReplicationChecker {
         committed.add(batch);
       } else {
         ModelLog.Batch before = at(committed, batch.baseOffset());
-        if (before == null || !isSame(before, batch)) {
+        if (before == null || !(compacted ? isPartOf(batch, before) : isSame(before, batch))) {
           throw new AssertionError(
               "two records at one offset of %s: %s shows %s, %s was shown before"
                   .formatted(key, who, name(batch), before == null ? "nothing" : name(before)));
@@ -158,6 +175,10 @@ final class ReplicationChecker {
           "%s could be elected for %s and begins with %d, though nothing from %d on was deleted"
               .formatted(who, key, log.logStartOffset(), partition.deletedTo));
     }
+    if (compacted) {
+      checkDerivedState(key, who, log);
+      return;
+    }
     for (int i = from; i < partition.committed.size(); i++) {
       ModelLog.Batch batch = partition.committed.get(i);
       ModelLog.Batch own = at(log.batches(), batch.baseOffset());
@@ -167,6 +188,36 @@ final class ReplicationChecker {
                 .formatted(who, key, name(batch), own == null ? "nothing there" : name(own)));
       }
     }
+  }
+
+  /** A consumer derives the same state from a replica as from the uncompacted committed log. */
+  private void checkDerivedState(TopicIdPartition key, String who, ModelLog log) {
+    long start = log.logStartOffset();
+    long end = committedEnd(key);
+    ConsumerState expected = ConsumerState.of(ModelCleaner.decoded(committed(key)), start, end);
+    ConsumerState actual = ConsumerState.of(ModelCleaner.decoded(log.batches()), start, end);
+    if (log.logEndOffset() < end || !actual.equals(expected)) {
+      throw new AssertionError(
+          "%s could be elected for %s and serves %s up to offset %d instead of %s up to offset %d"
+              .formatted(who, key, actual, log.logEndOffset(), expected, end));
+    }
+  }
+
+  /** Returns whether compaction can have made one batch from the other. */
+  private static boolean isPartOf(ModelLog.Batch part, ModelLog.Batch whole) {
+    return isSame(part, whole)
+        || (part.lastOffset() == whole.lastOffset()
+            && part.epoch() == whole.epoch()
+            && contents(whole).containsAll(contents(part)));
+  }
+
+  private static List<String> contents(ModelLog.Batch batch) {
+    List<String> contents = new ArrayList<>();
+    for (Record record : batch.decoded()) {
+      contents.add(
+          record.offset() + " " + record.key().hashCode() + " " + Objects.hashCode(record.value()));
+    }
+    return contents;
   }
 
   static boolean isSame(ModelLog.Batch one, ModelLog.Batch other) {

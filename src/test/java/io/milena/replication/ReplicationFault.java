@@ -39,7 +39,20 @@ enum ReplicationFault {
   /** A machine that crashed comes back as if only its process had been killed. */
   CRASH_TAKEN_FOR_A_KILL,
   /** A replica cuts its log before damage though it still counts as having everything. */
-  CUTS_WHILE_IT_COUNTS;
+  CUTS_WHILE_IT_COUNTS,
+  /** A leader purges tombstones and markers by its clock and does not tell its followers. */
+  PURGES_NOT_REPORTED,
+  /** A node forgets at a restart which records compaction has purged. */
+  PURGES_FORGOTTEN_AT_RESTART,
+  /** A rebuild continues although the leader has purged more records since it started. */
+  PURGE_DURING_REBUILD_IGNORED,
+  /** Retention deletes records that are not committed yet. */
+  RETENTION_PASSES_HIGH_WATERMARK;
+
+  /** Returns whether only a run with a compacted topic or with retention can reveal this bug. */
+  boolean needsCleanup() {
+    return compareTo(PURGES_NOT_REPORTED) >= 0;
+  }
 
   /**
    * The seed to begin with. Those that are rare were seen there: any change of the simulation moves

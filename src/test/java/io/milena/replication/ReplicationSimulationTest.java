@@ -39,6 +39,8 @@ class ReplicationSimulationTest {
       assertThat(happened.leaderEpochs()).as("%s", happened).isGreaterThan(2 * seeds);
       assertThat(happened.isrChanges()).as("%s", happened).isGreaterThan(4 * seeds);
       assertThat(happened.truncations()).as("%s", happened).isGreaterThan(seeds / 4);
+      assertThat(happened.purges()).as("%s", happened).isGreaterThan(seeds / 2);
+      assertThat(happened.rebuilds()).as("%s", happened).isGreaterThan(seeds / 20);
       assertThat(happened.endedByLoss()).as("%s", happened).isLessThan(seeds / 4);
     }
   }

@@ -1,5 +1,6 @@
 package io.milena.replication;
 
+import io.milena.log.segment.CompactionState;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.TopicPartitions;
 import io.milena.metadata.image.MetadataImage;
@@ -39,6 +40,7 @@ final class SimulatedNode {
   private static final int PAUSE_MS = 20;
   private static final int SETTLING_MS = 60;
   private static final int POLL_MS = 25;
+  private static final int CLEANUP_MS = 80;
   private static final int REGISTRATION_RETRY_MS = 60;
   private static final int PROPOSAL_TIMEOUT_MS = 200;
   private static final int UNFENCED_WITHIN_MS = 300;
@@ -57,6 +59,7 @@ final class SimulatedNode {
   private int life;
   private boolean up;
   private long pausedUntil;
+  private long fetchesStalledUntil;
   private long clockOffsetMs;
   private long keeperBusyUntil;
   private Uuid incarnation = Uuid.ZERO_UUID;
@@ -148,6 +151,9 @@ final class SimulatedNode {
     poll();
     review();
     keepTime();
+    if (world.cleanup.compacts()) {
+      cleanUp();
+    }
     later(1 + world.random.nextInt(10), this::register);
   }
 
@@ -156,6 +162,9 @@ final class SimulatedNode {
     up = false;
     life++;
     for (SimulatedReplica replica : replicas.values()) {
+      if (world.fault == ReplicationFault.PURGES_FORGOTTEN_AT_RESTART) {
+        replica.log.updateCompaction(CompactionState.NONE);
+      }
       long checkpoint = world.random.nextInt((int) replica.core.highWatermark() + 1);
       disk.put(
           replica.key,
@@ -176,6 +185,11 @@ final class SimulatedNode {
 
   void pause(int millis) {
     pausedUntil = world.now() + millis;
+  }
+
+  /** Stops replicating for a while, although the node stays registered and can be elected. */
+  void stallFetches(int millis) {
+    fetchesStalledUntil = world.now() + millis;
   }
 
   void jumpClock(int millis) {
@@ -299,12 +313,20 @@ final class SimulatedNode {
   private SimulatedReplica open(TopicIdPartition key, int setId, MetadataImage next) {
     Disk found = disk.get(key);
     if (found == null) {
-      found = new Disk(new ModelLog(), 0);
+      found = new Disk(new ModelLog(world.fault), 0);
       found.log().failWhen(() -> world.chance(5));
       disk.put(key, found);
     }
     return new SimulatedReplica(
         this, key, setId, found.log(), world.config(next), found.highWatermark());
+  }
+
+  /** Runs the log cleaner and retention, which every node does on its own schedule. */
+  private void cleanUp() {
+    if (registered && !world.isHealed()) {
+      replicas.values().forEach(SimulatedReplica::cleanUp);
+    }
+    later(1 + world.random.nextInt(CLEANUP_MS), this::cleanUp);
   }
 
   // ---- damaged logs: what ReplicaRepairs and OfflineReports do
@@ -549,7 +571,10 @@ final class SimulatedNode {
 
   private void fetch(SimulatedReplica replica) {
     ReplicaView view = replica.core.view();
-    if (nodeEpoch < 0 || replica.isOffline() || view.role() != ReplicaRole.FOLLOWER) {
+    if (nodeEpoch < 0
+        || replica.isOffline()
+        || view.role() != ReplicaRole.FOLLOWER
+        || world.now() < fetchesStalledUntil) {
       return;
     }
     long kept =
@@ -623,6 +648,7 @@ final class SimulatedNode {
             replica.core.highWatermark(),
             replica.log.logStartOffset(),
             divergence instanceof Divergence.Diverging(DivergingEpoch at) ? at : null,
+            replica.log.reportedCompaction(),
             divergence == Divergence.None.NONE
                 ? world.onTheWire(
                     replica.log.records(position.logEndOffset(), 1 + world.random.nextInt(4)))
@@ -646,6 +672,7 @@ final class SimulatedNode {
                 answer.highWatermark(),
                 answer.logStartOffset(),
                 answer.diverging(),
+                answer.compaction(),
                 answer.records())
             : answer;
     if (replica.onLeaderAnswer(taken)) {

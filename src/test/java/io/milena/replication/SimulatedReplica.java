@@ -1,6 +1,7 @@
 package io.milena.replication;
 
 import io.milena.log.batch.AppendOutcome;
+import io.milena.log.segment.CompactionState;
 import java.io.UncheckedIOException;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.TopicIdPartition;
@@ -102,6 +103,34 @@ final class SimulatedReplica implements InSyncReports {
         });
   }
 
+  /** Applies retention and compacts the log, each now and then. */
+  void cleanUp() {
+    if (offline) {
+      return;
+    }
+    SimulatedReplication world = node.world;
+    if (world.cleanup.deletes() && world.chance(15) && !log.batches().isEmpty()) {
+      long offset = log.batches().get(world.random.nextInt(log.batches().size())).lastOffset() + 1;
+      if (offset <= core.highWatermark()
+          || world.fault == ReplicationFault.RETENTION_PASSES_HIGH_WATERMARK) {
+        world.checker.onDeleted(key, Math.min(offset, core.highWatermark()));
+        log.advanceLogStartOffset(offset);
+        world.onCleaned(this, false);
+      }
+    }
+    CompactionState before = log.compaction();
+    // The limit is dropped at times, as it is when a follower stalls: safety must not need it.
+    long purgeLimit =
+        world.chance(500)
+            ? Long.MAX_VALUE
+            : core.purgeLimit(node.nowNanos(), SimulatedNode.LAG_MAX_MS * SimulatedNode.MILLI);
+    ModelCleaner.compact(
+        log, core.highWatermark(), purgeLimit, node.nowNanos() / SimulatedNode.MILLI);
+    if (!log.compaction().equals(before)) {
+      world.onCleaned(this, log.compaction().purgeCount() != before.purgeCount());
+    }
+  }
+
   /** As the leader: a client's batch. */
   void append(byte[]... values) {
     if (offline || core.refusal(-1, (short) -1) != null) {
@@ -110,11 +139,16 @@ final class SimulatedReplica implements InSyncReports {
     if (node.world.chance(8)) {
       return; // The disk was full: nothing of it remained.
     }
-    long base = log.appendAsLeader(core.leaderEpoch(), values);
+    long base =
+        node.world.cleanup.compacts()
+            ? log.appendAsLeader(
+                KeyedWorkload.nextBatch(
+                    node.world.random, log.logEndOffset(), core.leaderEpoch(), values))
+            : log.appendAsLeader(core.leaderEpoch(), values);
     ModelLog.Batch batch = log.batches().getLast();
     core.onLogEnd();
     changed();
-    long end = base + values.length;
+    long end = batch.lastOffset() + 1;
     CompletableFuture<AppendOutcome> reply = new CompletableFuture<>();
     AppendOutcome outcome = new AppendOutcome.Appended(base, end - 1, -1);
     if (core.isKept(end, (short) -1) || node.world.fault == ReplicationFault.ACKNOWLEDGES_ALONE) {
@@ -151,14 +185,21 @@ final class SimulatedReplica implements InSyncReports {
       return false;
     }
     long end = log.logEndOffset();
+    boolean wasPartial = log.compaction().isPartial(end);
     try {
       FollowedAnswer followed = core.onLeaderAnswer(answer, 0);
+      if (followed instanceof FollowedAnswer.Rebuilding
+          || (wasPartial && followed instanceof FollowedAnswer.Truncated)) {
+        shownTo = 0;
+        node.world.onRebuilt(this);
+      }
       if (log.logEndOffset() < end) {
         flushTarget = Math.min(flushTarget, log.logEndOffset());
         node.world.onTruncated(this);
       }
       changed();
       return followed instanceof FollowedAnswer.Followed
+          || followed instanceof FollowedAnswer.Rebuilding
           || followed instanceof FollowedAnswer.Truncated;
     } catch (UncheckedIOException full) {
       changed();
@@ -193,6 +234,8 @@ final class SimulatedReplica implements InSyncReports {
         + core.highWatermark()
         + " kept "
         + core.keptEndOffset()
+        + " "
+        + log.compaction()
         + " of "
         + log.batches().stream().map(ReplicationChecker::name).toList();
   }

@@ -37,7 +37,9 @@ import org.jspecify.annotations.Nullable;
  * Two to four nodes that replicate a topic in virtual time, whose every fault follows from one
  * seed: lost, late, doubled, reordered and damaged messages, one-way cuts, pauses, killed processes
  * and crashed machines, failed and torn writes, clock jumps, late images, nodes fenced for nothing,
- * elections, partitions that are added and moved, a minimum of in-sync replicas that changes.
+ * elections, partitions that are added and moved, a minimum of in-sync replicas that changes. In
+ * some runs every node also compacts its logs, purges tombstones and markers, and applies
+ * retention.
  */
 final class SimulatedReplication {
 
@@ -78,8 +80,14 @@ final class SimulatedReplication {
    * @param endedByLoss runs that ended early, as no replica was left that was known to have all
    */
   record Happened(
-      long acknowledged, long leaderEpochs, long isrChanges, long truncations, long endedByLoss) {
-    static final Happened NOTHING = new Happened(0, 0, 0, 0, 0);
+      long acknowledged,
+      long leaderEpochs,
+      long isrChanges,
+      long truncations,
+      long purges,
+      long rebuilds,
+      long endedByLoss) {
+    static final Happened NOTHING = new Happened(0, 0, 0, 0, 0, 0, 0);
 
     Happened plus(Happened other) {
       return new Happened(
@@ -87,11 +95,29 @@ final class SimulatedReplication {
           leaderEpochs + other.leaderEpochs,
           isrChanges + other.isrChanges,
           truncations + other.truncations,
+          purges + other.purges,
+          rebuilds + other.rebuilds,
           endedByLoss + other.endedByLoss);
     }
   }
 
-  final ReplicationChecker checker = new ReplicationChecker();
+  /** The {@code cleanup.policy} of the topic in one run. */
+  enum Cleanup {
+    DELETE,
+    COMPACT,
+    COMPACT_AND_DELETE;
+
+    boolean compacts() {
+      return this != DELETE;
+    }
+
+    boolean deletes() {
+      return this != COMPACT;
+    }
+  }
+
+  final Cleanup cleanup;
+  final ReplicationChecker checker;
   final SplittableRandom random;
   final ReplicationFault fault;
   final SimulatedMetadata metadata;
@@ -122,6 +148,8 @@ final class SimulatedReplication {
   private long isrChanges;
   private long leaderEpochs;
   private long truncations;
+  private long purges;
+  private long rebuilds;
   private boolean healed;
   private boolean damaged;
   private boolean lossAllowed;
@@ -131,6 +159,12 @@ final class SimulatedReplication {
     this.fault = fault;
     random = new SplittableRandom(seed);
     damages = seed % 4 == 0 || fault == ReplicationFault.CUTS_WHILE_IT_COUNTS;
+    if (fault.needsCleanup() || (fault == ReplicationFault.NONE && seed % 7 == 0)) {
+      cleanup = random.nextBoolean() ? Cleanup.COMPACT : Cleanup.COMPACT_AND_DELETE;
+    } else {
+      cleanup = Cleanup.DELETE;
+    }
+    checker = new ReplicationChecker(cleanup.compacts());
     rates =
         new Rates(
             random.nextInt(150),
@@ -143,7 +177,8 @@ final class SimulatedReplication {
             random.nextInt(60),
             random.nextInt(60));
     fsync = random.nextInt(3) == 0;
-    minInSyncReplicas = 1 + random.nextInt(3);
+    // Only a topic that stays writable while a replica is away can be compacted past that replica.
+    minInSyncReplicas = cleanup.compacts() ? 1 : 1 + random.nextInt(3);
     logConfig = LogConfig.of(Map.of(LogConfig.DURABILITY_CONFIG, fsync ? "fsync" : "replicated"));
     metadata =
         new SimulatedMetadata(
@@ -181,7 +216,13 @@ final class SimulatedReplication {
 
   Happened happened() {
     return new Happened(
-        checker.acknowledgedCount(), leaderEpochs, isrChanges, truncations, lossAllowed ? 1 : 0);
+        checker.acknowledgedCount(),
+        leaderEpochs,
+        isrChanges,
+        truncations,
+        purges,
+        rebuilds,
+        lossAllowed ? 1 : 0);
   }
 
   /** Two runs of one seed have the same, if they went the same way. */
@@ -483,6 +524,18 @@ final class SimulatedReplication {
     checkEligible(replica.key, setOf(replica.key), 0);
   }
 
+  void onRebuilt(SimulatedReplica replica) {
+    rebuilds++;
+    trace("rebuilds", replica.core.leaderEpoch(), replica.key);
+  }
+
+  /** Compaction or retention has removed records from a replica. */
+  void onCleaned(SimulatedReplica replica, boolean purged) {
+    purges += purged ? 1 : 0;
+    trace("cleaned", replica.key, replica.log.logStartOffset(), replica.log.compaction());
+    checkEligible(replica.key, setOf(replica.key), 0);
+  }
+
   private ReplicaSetImage setOf(TopicIdPartition key) {
     TopicImage topic = Objects.requireNonNull(metadata.image().topic(key.topicId()));
     return metadata.image().replicaSetOf(topic.partitions().get(key.partition()));
@@ -528,6 +581,11 @@ final class SimulatedReplication {
       trace("pause", node.id, millis);
       node.pause(millis);
     }
+    if (cleanup.compacts() && chance(100)) {
+      int millis = random.nextInt(900);
+      trace("fetches stall", node.id, millis);
+      node.stallFetches(millis);
+    }
     if (chance(rates.fence)) {
       fence(node);
     }
@@ -558,14 +616,14 @@ final class SimulatedReplication {
       decide(byHand());
     }
     SimulatedReplica leading = node.leading(random.nextInt(8));
-    if (leading != null && chance(60)) {
+    if (leading != null && cleanup.deletes() && chance(60)) {
       trace("delete records", node.id, leading.key);
       leading.deleteRecords();
     }
     if (chance(40)) {
       handAround(2 + random.nextInt(3));
     }
-    if (chance(30)) {
+    if (chance(cleanup.compacts() ? 5 : 30)) {
       decide(minimum(2 + random.nextInt(2)));
       nodes.stream().filter(_ -> chance(600)).forEach(this::fence);
     }

@@ -2,12 +2,12 @@ package io.milena.log.check;
 
 import io.milena.files.AtomicFileWriter;
 import io.milena.log.CheckpointFile;
+import io.milena.log.CompactionStateFile;
 import io.milena.log.LogDirectory;
 import io.milena.log.LogLoader;
 import io.milena.log.PartitionMetadataFile;
 import io.milena.log.check.LogCondition.Finding;
 import io.milena.log.check.LogCondition.Kind;
-import io.milena.log.compaction.CompactionPlanner;
 import io.milena.log.producer.ProducerSnapshots;
 import io.milena.log.producer.ProducerSnapshots.CorruptSnapshotException;
 import io.milena.log.segment.LeaderEpochHistory;
@@ -123,6 +123,7 @@ public final class LogCheck {
 
   /** The offsets that the logs' common checkpoints name, where the directory has them above it. */
   private void readCheckpoints() throws IOException {
+    compacted = Files.exists(directory.resolve(CompactionStateFile.NAME));
     Path above = directory.getParent();
     Path name = directory.getFileName();
     TopicPartition partition = name == null ? null : LogFiles.partitionOf(name.toString());
@@ -133,8 +134,9 @@ public final class LogCheck {
     recoveryPoint =
         CheckpointFile.readOffsets(above.resolve(LogDirectory.RECOVERY_POINTS))
             .getOrDefault(partition, 0L);
-    compacted =
-        CheckpointFile.readOffsets(above.resolve(CompactionPlanner.CHECKPOINT_FILE))
+    // Kafka and earlier builds list their compacted logs in this file instead.
+    compacted |=
+        CheckpointFile.readOffsets(above.resolve("cleaner-offset-checkpoint"))
             .containsKey(partition);
   }
 

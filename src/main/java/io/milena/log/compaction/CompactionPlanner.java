@@ -14,9 +14,6 @@ import org.apache.kafka.common.TopicPartition;
  */
 public final class CompactionPlanner {
 
-  /** Name of the file in a data directory that says how far each log has been compacted. */
-  public static final String CHECKPOINT_FILE = "cleaner-offset-checkpoint";
-
   private CompactionPlanner() {}
 
   /**

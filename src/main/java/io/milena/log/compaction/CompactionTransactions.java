@@ -89,6 +89,11 @@ final class CompactionTransactions {
     return new Marker(false, null);
   }
 
+  /** Returns whether a transaction has begun whose marker has not been read yet. */
+  boolean hasOpen() {
+    return !openAborted.isEmpty() || !openCommitted.isEmpty();
+  }
+
   private void passTo(long offset) {
     while (!ahead.isEmpty() && ahead.getFirst().firstOffset() <= offset) {
       TransactionIndex.Entry entry = ahead.removeFirst();

@@ -32,7 +32,10 @@ import org.jspecify.annotations.Nullable;
  * after that; a tombstone or marker until {@code delete.retention.ms} after a compaction first saw
  * that nothing else of its key or transaction is left; of a producer that is still known its last
  * batch, if need be without records, so that its sequence survives. Records of aborted transactions
- * go at once. Batches keep offsets, timestamps, producer and compression.
+ * go at once. The first batch of each leader epoch also stays, if need be without records: a
+ * follower derives its epoch history from the batches, and if an epoch seemed to start later than
+ * it did, a returning replica could keep records that were never committed. Batches keep offsets,
+ * timestamps, producer and compression.
  */
 public final class LogCompactor {
 
@@ -68,9 +71,13 @@ public final class LogCompactor {
      *
      * @param replacedBaseOffsets of the old segments, ascending; the first is the new one's too
      * @param endOffset exclusive end of what the new segment stands for
+     * @param compactedOffset exclusive end of the records and markers that the result depends on
+     * @param purgedOffset the offset after the last expired tombstone or marker that was removed
+     *     from these segments, or 0 if there was none
      * @return false when the log no longer has these segments (truncated, deleted): stop
      */
-    boolean swap(List<Long> replacedBaseOffsets, long endOffset)
+    boolean swap(
+        List<Long> replacedBaseOffsets, long endOffset, long compactedOffset, long purgedOffset)
         throws IOException, InterruptedException;
   }
 
@@ -97,6 +104,8 @@ public final class LogCompactor {
    *
    * @param candidate what {@link CompactionPlanner} chose
    * @param producers the last batch of each known producer, taken after the candidate's bounds
+   * @param purgeLimit tombstones and markers at and after this offset stay, even if they expired
+   * @param highWatermark the high watermark when the candidate was chosen
    * @param nowMs wall-clock time of the whole run
    * @throws IOException when a segment is damaged or cannot be read or written: nothing is lost,
    *     but the log should not be compacted again before somebody has looked at it
@@ -104,22 +113,26 @@ public final class LogCompactor {
   public Outcome compact(
       CompactionPlanner.Candidate candidate,
       Map<Long, ProducerStates.LastBatch> producers,
+      long purgeLimit,
+      long highWatermark,
       long nowMs,
       Swapper swapper)
       throws IOException, InterruptedException {
     List<CompactionSource> sources = candidate.sources();
     List<TransactionIndex.Entry> aborted = abortedTransactions(candidate.log().segments());
-    Run run = new Run(candidate, producers, nowMs, aborted);
+    Run run = new Run(candidate, producers, purgeLimit, nowMs, aborted);
     if (!run.buildMap(sources)) {
       return run.stopped();
     }
+    // A transaction's marker can follow the compacted range, and an unclean election can lose it.
+    long compactedOffset = run.endsWithinTransaction || run.mapFull ? highWatermark : run.endOffset;
     List<CompactionSource> rewritten =
         sources.stream().filter(source -> source.baseOffset() < run.endOffset).toList();
     CompactionTransactions transactions = new CompactionTransactions(aborted);
     for (List<CompactionSource> group : CompactionPlanner.group(rewritten, run.endOffset, config)) {
       boolean swapped = false;
       try {
-        swapped = run.rewrite(group, transactions, swapper);
+        swapped = run.rewrite(group, transactions, compactedOffset, swapper);
       } finally {
         if (!swapped) {
           // Also after a failure: on a full disk this is space that others wait for.
@@ -153,6 +166,7 @@ public final class LogCompactor {
   private final class Run {
     private final CompactionPlanner.Candidate candidate;
     private final Map<Long, ProducerStates.LastBatch> producers;
+    private final long purgeLimit;
     private final long nowMs;
     private final List<TransactionIndex.Entry> aborted;
     private final KeyOffsetMap newest = new KeyOffsetMap(dedupeBufferBytes);
@@ -163,6 +177,13 @@ public final class LogCompactor {
     /** Exclusive end of what the map knows. */
     private long endOffset;
 
+    /** The offset after the last record that was purged from the current group, or 0. */
+    private long purgedOffset;
+
+    /** The leader epoch of the batch that was filtered last. */
+    private int leaderEpoch = RecordBatch.NO_PARTITION_LEADER_EPOCH;
+
+    private boolean endsWithinTransaction;
     private boolean mapFull;
     private long bytesRead;
     private long bytesWritten;
@@ -170,10 +191,14 @@ public final class LogCompactor {
     Run(
         CompactionPlanner.Candidate candidate,
         Map<Long, ProducerStates.LastBatch> producers,
+        long purgeLimit,
         long nowMs,
         List<TransactionIndex.Entry> aborted) {
       this.candidate = candidate;
       this.producers = producers;
+      // A tombstone that was copied from a leader may have expired already. It must still outlive
+      // the compaction that removes this replica's older records of its key.
+      this.purgeLimit = Math.min(purgeLimit, candidate.firstDirtyOffset());
       this.nowMs = nowMs;
       this.endOffset = candidate.firstDirtyOffset();
       this.aborted = aborted;
@@ -234,6 +259,7 @@ public final class LogCompactor {
         }
       }
       endOffset = Math.max(endOffset, candidate.firstUncleanableOffset());
+      endsWithinTransaction = transactions != null && transactions.hasOpen();
       return true;
     }
 
@@ -265,10 +291,14 @@ public final class LogCompactor {
 
     /** Writes and swaps in the segment that takes the place of a group; false when stopped. */
     boolean rewrite(
-        List<CompactionSource> group, CompactionTransactions transactions, Swapper swapper)
+        List<CompactionSource> group,
+        CompactionTransactions transactions,
+        long compactedOffset,
+        Swapper swapper)
         throws IOException, InterruptedException {
       long baseOffset = group.getFirst().baseOffset();
       long lastModifiedMs = 0;
+      purgedOffset = 0;
       try (CompactedSegmentWriter writer =
           new CompactedSegmentWriter(directory, baseOffset, config.indexIntervalBytes())) {
         for (CompactionSource source : group) {
@@ -282,7 +312,10 @@ public final class LogCompactor {
         bytesWritten += writer.sizeBytes();
       }
       return swapper.swap(
-          group.stream().map(CompactionSource::baseOffset).toList(), endOf(group.getLast()));
+          group.stream().map(CompactionSource::baseOffset).toList(),
+          endOf(group.getLast()),
+          compactedOffset,
+          purgedOffset);
     }
 
     private long endOf(CompactionSource last) {
@@ -366,20 +399,32 @@ public final class LogCompactor {
           keepAborted(aborted);
         }
         emptyTransaction = marker.discardable();
-        dropsRecords =
-            marker.discardable()
-                && batch.deleteHorizonMs().isPresent()
-                && batch.deleteHorizonMs().getAsLong() <= currentTime;
+        dropsRecords = marker.discardable() && purge(batch, batch.lastOffset());
       } else {
         dropsRecords = transactions.onBatch(batch);
       }
       BatchRetention retention;
-      if (isLastOfProducer(batch) || batch.nextOffset() == run.endOffset) {
+      boolean startsEpoch =
+          batch.baseOffset() > 0 && batch.partitionLeaderEpoch() != run.leaderEpoch;
+      run.leaderEpoch = batch.partitionLeaderEpoch();
+      if (startsEpoch || isLastOfProducer(batch) || batch.nextOffset() == run.endOffset) {
         retention = BatchRetention.RETAIN_EMPTY;
       } else {
         retention = dropsRecords ? BatchRetention.DELETE : BatchRetention.DELETE_EMPTY;
       }
       return new BatchRetentionResult(retention, emptyTransaction);
+    }
+
+    /** Decides whether a tombstone or a marker is removed now, and records the removal. */
+    private boolean purge(RecordBatch batch, long offset) {
+      boolean purges =
+          offset < run.purgeLimit
+              && batch.deleteHorizonMs().isPresent()
+              && batch.deleteHorizonMs().getAsLong() <= currentTime;
+      if (purges) {
+        run.purgedOffset = offset + 1;
+      }
+      return purges;
     }
 
     private void keepAborted(TransactionIndex.Entry aborted) {
@@ -416,11 +461,7 @@ public final class LogCompactor {
         return false;
       }
       boolean newest = record.offset() >= run.newest.get(record.key());
-      boolean outlived =
-          !record.hasValue()
-              && batch.deleteHorizonMs().isPresent()
-              && batch.deleteHorizonMs().getAsLong() <= currentTime;
-      return newest && !outlived;
+      return newest && (record.hasValue() || !purge(batch, record.offset()));
     }
   }
 }

@@ -105,6 +105,11 @@ public interface LogView {
     return List.of();
   }
 
+  /** Returns which records this view may lack because of compaction. */
+  default CompactionState compaction() {
+    return CompactionState.NONE;
+  }
+
   /** Bytes of all segment files. */
   long sizeBytes();
 

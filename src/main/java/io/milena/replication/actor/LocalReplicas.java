@@ -123,7 +123,7 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
     this.flusher = flusher;
     this.checkpoints = new ReplicaCheckpoints(directories, assigned::all, clock, io);
     this.strays = new StrayLogs(nodeId, directories, assigned);
-    this.cleaner = new LogCleaner(assigned::all, directories, cleaning, clock);
+    this.cleaner = new LogCleaner(assigned::all, cleaning, clock);
     this.moves = new LogMoves(checkpoints, clock, io, moveBytesPerSecond);
     ReplicaRepairs repairs = new ReplicaRepairs(nodeId);
     this.failures = new LogFailures(assigned, directories, repairs, io);

@@ -2,7 +2,6 @@ package io.milena.replication.actor;
 
 import io.milena.common.Clock;
 import io.milena.log.CleanableLog;
-import io.milena.log.LogDirectory;
 import io.milena.log.compaction.ThrottledPace;
 import io.milena.log.segment.LogFailedException;
 import io.milena.replication.ReplicaConfig;
@@ -19,7 +18,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -56,8 +54,6 @@ final class LogCleaner {
   /** By number, from 0; guarded by this, as all that follows. */
   private final Map<Integer, Worker> workers = new HashMap<>();
 
-  private final Map<LogDirectory, Map<TopicPartition, Long>> offsetsAtStart = new HashMap<>();
-
   private final IdentityHashMap<ReplicaHandle, State> states = new IdentityHashMap<>();
   private boolean started;
   private boolean stopped;
@@ -67,7 +63,6 @@ final class LogCleaner {
 
   /** What is known of one log. */
   private static final class State {
-    long checkpointOffset;
     boolean claimed;
 
     /** The configuration under which compaction failed. */
@@ -78,10 +73,6 @@ final class LogCleaner {
 
     long restEndOffset;
     long restUntilNanos;
-
-    State(long checkpointOffset) {
-      this.checkpointOffset = checkpointOffset;
-    }
   }
 
   private record Worker(Thread thread, ThrottledPace pace) {}
@@ -90,28 +81,11 @@ final class LogCleaner {
 
   /**
    * @param replicas those of the node, as they are when it is called
-   * @param directories keep {@code cleaner-offset-checkpoint}
    */
-  LogCleaner(
-      Supplier<Collection<ReplicaHandle>> replicas,
-      LogDirectories directories,
-      CleanerSettings settings,
-      Clock clock) {
+  LogCleaner(Supplier<Collection<ReplicaHandle>> replicas, CleanerSettings settings, Clock clock) {
     this.replicas = replicas;
     this.settings = settings;
     this.clock = clock;
-    for (LogDirectory directory : directories.usable()) {
-      offsetsAtStart.put(directory, readOffsets(directory));
-    }
-  }
-
-  private static Map<TopicPartition, Long> readOffsets(LogDirectory directory) {
-    try {
-      return new HashMap<>(directory.cleanerOffsets());
-    } catch (LogFailedException failure) {
-      LOG.warn("every compacted log is compacted from its start: {}", failure.getMessage());
-      return new HashMap<>();
-    }
   }
 
   /** Starts the threads, if compaction is enabled. */
@@ -242,18 +216,7 @@ final class LogCleaner {
   }
 
   private State state(ReplicaHandle handle) {
-    State state = states.get(handle);
-    if (state == null) {
-      Map<TopicPartition, Long> atStart = offsetsAtStart.get(handle.directory());
-      Long offset = atStart == null ? null : atStart.remove(handle.partition());
-      state = new State(offset == null ? -1 : offset);
-      states.put(handle, state);
-    }
-    return state;
-  }
-
-  private synchronized long checkpointOffset(ReplicaHandle handle) {
-    return state(handle).checkpointOffset;
+    return states.computeIfAbsent(handle, _ -> new State());
   }
 
   private synchronized boolean claim(ReplicaHandle handle) {
@@ -272,14 +235,14 @@ final class LogCleaner {
   /** How the log stands; null when it is not there any more. */
   private @Nullable CleanableLog survey(ReplicaHandle handle, ReplicaConfig config)
       throws InterruptedException {
-    long lastStableOffset = handle.view().lastStableOffset();
     long endOffset = handle.view().log().logEndOffset();
-    long checkpointOffset = checkpointOffset(handle);
     long nowMs = clock.wallClockMs();
     CleanableLog[] found = new CleanableLog[1];
     try {
-      handle.onActor(
-          log -> found[0] = CleanableLog.survey(log, lastStableOffset, checkpointOffset, nowMs));
+      handle.onActor(log ->
+          found[0] =
+              CleanableLog.survey(
+                  log, handle.view().lastStableOffset(), handle.view().highWatermark(), nowMs));
     } catch (IOException gone) {
       // Deleted, or failed: the replica has said so itself.
       return null;
@@ -317,7 +280,7 @@ final class LogCleaner {
           result.cleanedToOffset(),
           result.bytesRead(),
           result.bytesWritten());
-      checkpoint(handle, result.cleanedToOffset());
+      onCompleted(handle);
       return true;
     } catch (IOException | RuntimeException failure) {
       onFailure(due, failure);
@@ -358,29 +321,11 @@ final class LogCleaner {
     }
   }
 
-  /** Notes how far a log has been compacted, for the next start too. */
-  private synchronized void checkpoint(ReplicaHandle handle, long offset) {
-    state(handle).checkpointOffset = offset;
+  /** Forgets the replicas that have left the node. */
+  private synchronized void onCompleted(ReplicaHandle handle) {
     withoutSpace = false;
     Set<ReplicaHandle> present = Collections.newSetFromMap(new IdentityHashMap<>());
     present.addAll(replicas.get());
     states.keySet().removeIf(known -> known != handle && !present.contains(known));
-    LogDirectory directory = handle.directory();
-    if (directory == null) {
-      return;
-    }
-    Map<TopicPartition, Long> offsets =
-        new HashMap<>(offsetsAtStart.getOrDefault(directory, Map.of()));
-    states.forEach((known, state) -> {
-      if (state.checkpointOffset >= 0 && directory.equals(known.directory())) {
-        offsets.put(known.partition(), state.checkpointOffset);
-      }
-    });
-    try {
-      directory.writeCleanerOffsets(offsets);
-    } catch (LogFailedException failure) {
-      // Only costs the next start a compaction that finds little to do.
-      LOG.debug("{}", failure.getMessage());
-    }
   }
 }

@@ -1,5 +1,6 @@
 package io.milena.wire.exchange;
 
+import io.milena.log.segment.CompactionState;
 import io.milena.log.segment.FileRegion;
 import io.milena.replication.DivergingEpoch;
 import io.milena.wire.handler.PrivateAnswer;
@@ -61,6 +62,7 @@ final class ExchangeAnswer implements PrivateAnswer {
    * Adds an entry.
    *
    * @param version of the position that is answered
+   * @param compaction the state of the log that the records were read from, or null to omit it
    * @param region the records, or null for none; not empty
    * @throws IOException when the records cannot be read; nothing is added then
    */
@@ -72,6 +74,7 @@ final class ExchangeAnswer implements PrivateAnswer {
       long logStartOffset,
       Errors entryError,
       @Nullable DivergingEpoch diverging,
+      @Nullable CompactionState compaction,
       @Nullable FileRegion region)
       throws IOException {
     if (region != null) {
@@ -83,6 +86,7 @@ final class ExchangeAnswer implements PrivateAnswer {
     entries.put(
         (byte)
             ((diverging == null ? 0 : ExchangeFormat.DIVERGING)
+                | (compaction == null ? 0 : ExchangeFormat.COMPACTION)
                 | (region == null ? 0 : ExchangeFormat.RECORDS)
                 | (entryError == Errors.NONE ? 0 : ExchangeFormat.ERROR)));
     ByteUtils.writeUnsignedVarint(leaderEpoch, entries);
@@ -94,6 +98,11 @@ final class ExchangeAnswer implements PrivateAnswer {
     if (diverging != null) {
       ByteUtils.writeUnsignedVarint(diverging.leaderEpoch() + 1, entries);
       ByteUtils.writeVarlong(diverging.endOffset() + 1, entries);
+    }
+    if (compaction != null) {
+      ByteUtils.writeVarlong(compaction.compactedOffset(), entries);
+      ByteUtils.writeVarlong(compaction.purgedOffset(), entries);
+      ByteUtils.writeUnsignedVarint(compaction.purgeCount(), entries);
     }
     if (region != null) {
       ByteUtils.writeUnsignedVarint(region.sizeInBytes(), entries);

@@ -4,6 +4,7 @@ import static io.milena.wire.exchange.ExchangeFormat.readLong;
 import static io.milena.wire.exchange.ExchangeFormat.readUnsigned;
 import static io.milena.wire.exchange.ExchangeFormat.require;
 
+import io.milena.log.segment.CompactionState;
 import io.milena.replication.DivergingEpoch;
 import io.milena.wire.handler.MalformedFrameException;
 import java.nio.ByteBuffer;
@@ -30,6 +31,7 @@ final class ExchangeAnswerReader {
         long logStartOffset,
         Errors error,
         @Nullable DivergingEpoch diverging,
+        CompactionState compaction,
         ByteBuffer records);
   }
 
@@ -72,7 +74,11 @@ final class ExchangeAnswerReader {
     require(body, 2, "an entry");
     byte version = body.get();
     int contents = body.get();
-    if ((contents & ~(ExchangeFormat.DIVERGING | ExchangeFormat.RECORDS | ExchangeFormat.ERROR))
+    if ((contents
+            & ~(ExchangeFormat.DIVERGING
+                | ExchangeFormat.RECORDS
+                | ExchangeFormat.ERROR
+                | ExchangeFormat.COMPACTION))
         != 0) {
       throw new MalformedFrameException("an entry has the contents " + contents);
     }
@@ -89,6 +95,14 @@ final class ExchangeAnswerReader {
       int epoch = readUnsigned(body, "a diverging epoch") - 1;
       diverging = new DivergingEpoch(epoch, readLong(body, 0, "a diverging offset") - 1);
     }
+    CompactionState compaction = CompactionState.NONE;
+    if ((contents & ExchangeFormat.COMPACTION) != 0) {
+      compaction =
+          CompactionState.of(
+              readLong(body, 0, "a compacted offset"),
+              readLong(body, 0, "a purged offset"),
+              readUnsigned(body, "a purge count"));
+    }
     ByteBuffer ofEntry = NONE;
     if ((contents & ExchangeFormat.RECORDS) != 0) {
       int sizeBytes = readUnsigned(body, "the size of records");
@@ -100,6 +114,14 @@ final class ExchangeAnswerReader {
       records.position(records.position() + sizeBytes);
     }
     sink.entry(
-        handle, version, leaderEpoch, highWatermark, logStartOffset, error, diverging, ofEntry);
+        handle,
+        version,
+        leaderEpoch,
+        highWatermark,
+        logStartOffset,
+        error,
+        diverging,
+        compaction,
+        ofEntry);
   }
 }

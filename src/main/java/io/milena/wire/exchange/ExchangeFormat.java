@@ -5,8 +5,8 @@ import java.nio.ByteBuffer;
 import org.apache.kafka.common.utils.internals.ByteUtils;
 
 /**
- * The bodies of the frames of the replication exchange, version 1. Integers are big-endian, {@code
- * uvarint} and {@code varlong} (zigzag) are Kafka's.
+ * The bodies of the frames of the replication exchange, versions 1 and 2. Integers are big-endian,
+ * {@code uvarint} and {@code varlong} (zigzag) are Kafka's.
  *
  * <p>A follower's node asks the leader's node on one connection, one <em>poll</em> (EXCHANGE) at a
  * time, which is answered as soon as there is something, or after its longest wait. What the
@@ -32,10 +32,13 @@ import org.apache.kafka.common.utils.internals.ByteUtils;
  *           int32 bytes of the entries
  *           entries:
  *             uvarint handle | byte version     of the position that is answered
- *             byte contents                     bit 0: diverging, 1: records, 2: error
+ *             byte contents                     bit 0: diverging, 1: records, 2: error,
+ *                                               3: compaction (from version 2)
  *             uvarint leader epoch | varlong high watermark | varlong log start offset
  *             int16 error                       if bit 2
  *             uvarint epoch + 1 | varlong end   if bit 0: offset + 1
+ *             varlong compacted offset | varlong purged offset | uvarint purge count
+ *                                               if bit 3: the position is below the first
  *             uvarint bytes of records          if bit 1
  *           records of the entries, in their order, up to the end of the frame
  * </pre>
@@ -47,7 +50,11 @@ import org.apache.kafka.common.utils.internals.ByteUtils;
  * hello and no partitions.
  */
 final class ExchangeFormat {
-  static final short VERSION = 1;
+  /** The newest version. A follower uses it unless its leader rejects it. */
+  static final short VERSION = 2;
+
+  /** The previous release's version, whose responses do not describe compaction. */
+  static final short OLDEST_VERSION = 1;
 
   /** Handles are below this: no node follows as many partitions of another. */
   static final int HANDLES_MAX = 1 << 24;
@@ -62,6 +69,7 @@ final class ExchangeFormat {
   static final int DIVERGING = 1;
   static final int RECORDS = 2;
   static final int ERROR = 4;
+  static final int COMPACTION = 8;
 
   /** Error and size of the entries. */
   static final int ANSWER_HEADER_BYTES = 2 + 4;
@@ -74,7 +82,7 @@ final class ExchangeFormat {
       1 + 2 * 8 + 2 * 4 + VARLONG_BYTES_MAX + 3 * VARINT_BYTES_MAX;
 
   /** The largest entry of a request or an answer. */
-  static final int ENTRY_BYTES_MAX = 16 + 4 * VARINT_BYTES_MAX + 3 * VARLONG_BYTES_MAX;
+  static final int ENTRY_BYTES_MAX = 16 + 5 * VARINT_BYTES_MAX + 5 * VARLONG_BYTES_MAX;
 
   private ExchangeFormat() {}
 

@@ -1,5 +1,6 @@
 package io.milena.wire.exchange;
 
+import io.milena.log.segment.CompactionState;
 import io.milena.replication.DivergingEpoch;
 import io.milena.replication.LeaderAnswer;
 import io.milena.replication.ReplicaRole;
@@ -65,6 +66,12 @@ final class FollowerLink implements KeptConnection.User, Runnable {
 
   /** The connection while it is open. */
   private @Nullable PeerConnection connection;
+
+  /** The version that the current connection uses. */
+  private short formatVersion = ExchangeFormat.VERSION;
+
+  /** Whether the leader has just rejected the newest version, as the previous release does. */
+  private boolean fallsBack;
 
   private boolean saidHello;
   private boolean polling;
@@ -154,6 +161,9 @@ final class FollowerLink implements KeptConnection.User, Runnable {
   @Override
   public void connected(PeerConnection open) {
     connection = open;
+    // Any later connection tries the newest version again: the leader may have been upgraded.
+    formatVersion = fallsBack ? ExchangeFormat.OLDEST_VERSION : ExchangeFormat.VERSION;
+    fallsBack = false;
     say();
   }
 
@@ -212,7 +222,7 @@ final class FollowerLink implements KeptConnection.User, Runnable {
     saidHello = true;
     open.send(
         poll ? PrivateApi.EXCHANGE : PrivateApi.EXCHANGE_UPDATE,
-        ExchangeFormat.VERSION,
+        formatVersion,
         lastPoll,
         request.body());
   }
@@ -297,7 +307,8 @@ final class FollowerLink implements KeptConnection.User, Runnable {
   @Override
   public void answered(int correlationId, ByteBuffer body, ReceivedBytes memory) {
     if (ServedVersions.isRefusal(lastPoll, correlationId)) {
-      kept.refuse(ServedVersions.describe(body, "replication", ExchangeFormat.VERSION));
+      fallsBack = formatVersion == ExchangeFormat.VERSION;
+      kept.refuse(ServedVersions.describe(body, "replication", formatVersion));
       return;
     }
     if (!polling || correlationId != lastPoll) {
@@ -309,7 +320,15 @@ final class FollowerLink implements KeptConnection.User, Runnable {
       Errors error =
           ExchangeAnswerReader.read(
               body,
-              (handle, version, epoch, highWatermark, logStart, entryError, diverging, records) ->
+              (handle,
+                  version,
+                  epoch,
+                  highWatermark,
+                  logStart,
+                  entryError,
+                  diverging,
+                  compaction,
+                  records) ->
                   take(
                       handle,
                       version,
@@ -318,6 +337,7 @@ final class FollowerLink implements KeptConnection.User, Runnable {
                       logStart,
                       entryError,
                       diverging,
+                      compaction,
                       records,
                       memory));
       if (error != Errors.NONE) {
@@ -345,6 +365,7 @@ final class FollowerLink implements KeptConnection.User, Runnable {
       long logStartOffset,
       Errors error,
       @Nullable DivergingEpoch diverging,
+      CompactionState compaction,
       ByteBuffer records,
       ReceivedBytes memory) {
     FollowedPartition partition = handle < byHandle.size() ? byHandle.get(handle) : null;
@@ -374,6 +395,7 @@ final class FollowerLink implements KeptConnection.User, Runnable {
                     highWatermark,
                     logStartOffset,
                     diverging,
+                    compaction,
                     records.hasRemaining()
                         ? MemoryRecords.readableRecords(records)
                         : MemoryRecords.EMPTY))

@@ -137,11 +137,11 @@ public final class LeaderExchange implements MetadataService.MetadataListener {
     return node.nodeEpoch() == nodeEpoch ? Errors.NONE : Errors.STALE_BROKER_EPOCH;
   }
 
-  private LeaderSession session(ConnectionContext context) {
+  private LeaderSession session(ConnectionContext context, short version) {
     if (context.attachment() instanceof LeaderSession present) {
       return present;
     }
-    LeaderSession session = new LeaderSession(this, context);
+    LeaderSession session = new LeaderSession(this, context, version);
     context.attach(session);
     sessions.add(session);
     return session;
@@ -177,7 +177,7 @@ public final class LeaderExchange implements MetadataService.MetadataListener {
 
     @Override
     public short minVersion() {
-      return ExchangeFormat.VERSION;
+      return ExchangeFormat.OLDEST_VERSION;
     }
 
     @Override
@@ -193,7 +193,7 @@ public final class LeaderExchange implements MetadataService.MetadataListener {
     @Override
     public CompletionStage<? extends PrivateAnswer> handle(
         ConnectionContext context, short version, ByteBuffer body) throws MalformedFrameException {
-      return serving.serve(session(context), body);
+      return serving.serve(session(context, version), body);
     }
   }
 }

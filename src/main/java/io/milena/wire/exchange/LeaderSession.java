@@ -1,5 +1,6 @@
 package io.milena.wire.exchange;
 
+import io.milena.log.segment.CompactionState;
 import io.milena.log.segment.FileRegion;
 import io.milena.log.segment.LogView;
 import io.milena.replication.Divergence;
@@ -60,6 +61,8 @@ final class LeaderSession
   private final ArrayDeque<ServedPartition> owedNews = new ArrayDeque<>();
   private final ExchangeAnswer answer = new ExchangeAnswer();
 
+  private final short version;
+
   private int follower = UNKNOWN_NODE;
   private long nodeEpoch;
   private Errors refusal = Errors.NONE;
@@ -79,8 +82,10 @@ final class LeaderSession
 
   /**
    * @param connection of its first request: outlives that as far as threads and timers go
+   * @param version the version of the connection's first request, which all responses use
    */
-  LeaderSession(LeaderExchange exchange, ConnectionContext connection) {
+  LeaderSession(LeaderExchange exchange, ConnectionContext connection, short version) {
+    this.version = version;
     this.exchange = exchange;
     this.connection = connection;
   }
@@ -407,6 +412,10 @@ final class LeaderSession
       @Nullable DivergingEpoch diverging,
       @Nullable FileRegion records)
       throws IOException {
+    CompactionState compaction = view.log().compaction();
+    boolean reportsCompaction =
+        version > ExchangeFormat.OLDEST_VERSION
+            && partition.logEndOffset < compaction.compactedOffset();
     answer.add(
         partition.handle,
         partition.version,
@@ -415,6 +424,7 @@ final class LeaderSession
         view.log().logStartOffset(),
         error,
         diverging,
+        reportsCompaction ? compaction : null,
         records);
   }
 

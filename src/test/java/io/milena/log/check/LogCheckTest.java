@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.common.Clock;
 import io.milena.log.CheckpointFile;
+import io.milena.log.CompactionStateFile;
 import io.milena.log.LogDirectory;
 import io.milena.log.LogFixtures;
 import io.milena.log.LogLoader;
@@ -252,9 +253,10 @@ class LogCheckTest {
   @Test
   void aCompactedLogMayHaveGaps() throws Exception {
     Files.delete(file(baseOffsets().get(1), LogFiles.LOG));
-    try (LogDirectory logs = LogDirectory.open(root)) {
-      logs.writeCleanerOffsets(Map.of(PARTITION, END));
-    }
+    Path state = Files.createFile(directory.resolve(CompactionStateFile.NAME));
+    assertThat(LogCheck.check(directory).sound()).isTrue();
+    Files.delete(state);
+    CheckpointFile.writeOffsets(root.resolve("cleaner-offset-checkpoint"), Map.of(PARTITION, END));
     assertThat(LogCheck.check(directory).sound()).isTrue();
   }
 

@@ -81,8 +81,10 @@ class LogCompactorTest {
         .compact(
             candidate,
             log.producers.lastBatches(),
+            Long.MAX_VALUE,
+            log.endOffset(),
             nowMs,
-            (replaced, _) -> {
+            (replaced, _, _, _) -> {
               SegmentSwap.commit(directory, replaced.getFirst(), steps::step);
               for (long old : replaced) {
                 steps.step();
@@ -338,15 +340,18 @@ class LogCompactorTest {
     RecordBatch tombstone = CompactionLog.batches(log.directory).getFirst();
     assertThat(tombstone.deleteHorizonMs()).hasValue(NOW + 1_000);
 
-    compact(log, -1, NOW + 999);
+    compact(log, -1, NOW + 1_000);
+    assertThat(CompactionLog.records(log.directory)).as("a dirty tombstone stays").hasSize(4);
+    compact(log, 6, NOW + 999);
     assertThat(CompactionLog.records(log.directory)).hasSize(4);
     assertThat(CompactionLog.batches(log.directory)).anyMatch(RecordBatch::isControlBatch);
-    compact(log, -1, NOW + 1_000);
+    compact(log, 6, NOW + 1_000);
     assertThat(CompactionLog.records(log.directory))
         .extracting(Stored::offset)
         .containsExactly(4L, 5L, 6L);
-    compact(log, -1, NOW + 5_000);
-    assertThat(CompactionLog.batches(log.directory)).noneMatch(RecordBatch::isControlBatch);
+    compact(log, 6, NOW + 5_000);
+    assertThat(CompactionLog.batches(log.directory))
+        .noneMatch(batch -> batch.isControlBatch() && batch.iterator().hasNext());
   }
 
   @Test
@@ -419,8 +424,10 @@ class LogCompactorTest {
             .compact(
                 candidate,
                 Map.of(),
+                Long.MAX_VALUE,
+                log.endOffset(),
                 NOW,
-                (_, _) -> {
+                (_, _, _, _) -> {
                   throw new AssertionError("no swap after a stop");
                 });
     assertThat(outcome.completed()).isFalse();

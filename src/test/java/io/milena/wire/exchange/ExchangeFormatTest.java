@@ -2,6 +2,7 @@ package io.milena.wire.exchange;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.log.segment.CompactionState;
 import io.milena.log.segment.FileRegion;
 import io.milena.replication.DivergingEpoch;
 import io.milena.wire.handler.MalformedFrameException;
@@ -118,19 +119,37 @@ class ExchangeFormatTest {
   void regionThatCannotBeReadIsNotAdded() throws Exception {
     ExchangeAnswer answer = new ExchangeAnswer();
     answer.begin();
-    answer.add(1, (byte) 1, 1, 1, 0, Errors.NONE, null, new Region(0, 100));
+    answer.add(1, (byte) 1, 1, 1, 0, Errors.NONE, null, null, new Region(0, 100));
     try {
-      answer.add(2, (byte) 1, 1, 1, 0, Errors.NONE, null, new Region(FILE_BYTES - 10, 100));
+      answer.add(2, (byte) 1, 1, 1, 0, Errors.NONE, null, null, new Region(FILE_BYTES - 10, 100));
       throw new AssertionError("it was read beyond the end of the file");
     } catch (IOException expected) {
-      answer.add(3, (byte) 1, 1, 1, 0, Errors.NONE, null, new Region(100, 100));
+      answer.add(3, (byte) 1, 1, 1, 0, Errors.NONE, null, null, new Region(100, 100));
     }
     List<String> read = new ArrayList<>();
     read(body(answer), read);
     assertThat(read)
         .containsExactly(
-            entry(1, (byte) 1, 1, 1, 0, Errors.NONE, null, Arrays.copyOfRange(content, 0, 100)),
-            entry(3, (byte) 1, 1, 1, 0, Errors.NONE, null, Arrays.copyOfRange(content, 100, 200)));
+            entry(
+                1,
+                (byte) 1,
+                1,
+                1,
+                0,
+                Errors.NONE,
+                null,
+                CompactionState.NONE,
+                Arrays.copyOfRange(content, 0, 100)),
+            entry(
+                3,
+                (byte) 1,
+                1,
+                1,
+                0,
+                Errors.NONE,
+                null,
+                CompactionState.NONE,
+                Arrays.copyOfRange(content, 100, 200)));
   }
 
   private static ByteBuffer damaged(ByteBuffer body, Random random) {
@@ -228,8 +247,14 @@ class ExchangeFormatTest {
         region = new Region(from, size);
         bytes = Arrays.copyOfRange(content, from, from + size);
       }
-      answer.add(handle, version, epoch, highWatermark, start, error, diverging, region);
-      written.add(entry(handle, version, epoch, highWatermark, start, error, diverging, bytes));
+      CompactionState compaction =
+          random.nextBoolean()
+              ? CompactionState.NONE
+              : CompactionState.of(anyLong(random), anyLong(random), anyInt(random));
+      CompactionState sent = compaction.equals(CompactionState.NONE) ? null : compaction;
+      answer.add(handle, version, epoch, highWatermark, start, error, diverging, sent, region);
+      written.add(
+          entry(handle, version, epoch, highWatermark, start, error, diverging, compaction, bytes));
     }
     return body(answer);
   }
@@ -242,8 +267,9 @@ class ExchangeFormatTest {
       long start,
       Errors error,
       DivergingEpoch diverging,
+      CompactionState compaction,
       byte[] records) {
-    return "%d v%d epoch %d, %d from %d, %s, %s, %d bytes %x"
+    return "%d v%d epoch %d, %d from %d, %s, %s, %s, %d bytes %x"
         .formatted(
             handle,
             version,
@@ -252,6 +278,7 @@ class ExchangeFormatTest {
             start,
             error,
             diverging,
+            compaction,
             records.length,
             Arrays.hashCode(records));
   }
@@ -259,10 +286,20 @@ class ExchangeFormatTest {
   private static Errors read(ByteBuffer body, List<String> entries) throws MalformedFrameException {
     return ExchangeAnswerReader.read(
         body,
-        (handle, version, epoch, highWatermark, start, error, diverging, records) -> {
+        (handle, version, epoch, highWatermark, start, error, diverging, compaction, records) -> {
           byte[] bytes = new byte[records.remaining()];
           records.get(bytes);
-          entries.add(entry(handle, version, epoch, highWatermark, start, error, diverging, bytes));
+          entries.add(
+              entry(
+                  handle,
+                  version,
+                  epoch,
+                  highWatermark,
+                  start,
+                  error,
+                  diverging,
+                  compaction,
+                  bytes));
         });
   }
 

@@ -20,7 +20,9 @@ import io.milena.wire.ListenAddress;
 import io.milena.wire.PeerSecurity;
 import io.milena.wire.WireConfig;
 import io.milena.wire.WireServer;
+import io.milena.wire.handler.PrivateApi;
 import java.io.IOException;
+import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -62,6 +64,9 @@ final class ExchangeNode implements MetadataService, ReplicaDirectory, AutoClose
   /** Of its registration, as the node believes. */
   volatile long nodeEpoch;
 
+  /** The newest version of the exchange that this node serves as a leader. */
+  volatile short newestVersion = ExchangeFormat.VERSION;
+
   /** Nodes that said anything to this one. */
   final Set<Integer> heard = ConcurrentHashMap.newKeySet();
 
@@ -76,7 +81,7 @@ final class ExchangeNode implements MetadataService, ReplicaDirectory, AutoClose
         KafkaServer.bind(
             List.of(new ListenAddress("PLAINTEXT", "127.0.0.1", 0)),
             List.of(),
-            leading.apis(),
+            leading.apis().stream().map(this::withNewestVersion).toList(),
             WireServer.GUARD,
             PeerSecurity.NONE,
             WireConfig.defaults(),
@@ -99,6 +104,17 @@ final class ExchangeNode implements MetadataService, ReplicaDirectory, AutoClose
     listeners.add(following);
     server.start();
     this.relay = new Relay(server.ports().get("PLAINTEXT"));
+  }
+
+  private PrivateApi withNewestVersion(PrivateApi api) {
+    return (PrivateApi)
+        Proxy.newProxyInstance(
+            PrivateApi.class.getClassLoader(),
+            new Class<?>[] {PrivateApi.class},
+            (_, method, arguments) ->
+                method.getName().equals("maxVersion")
+                    ? newestVersion
+                    : method.invoke(api, arguments));
   }
 
   /** Where the other nodes reach it. */

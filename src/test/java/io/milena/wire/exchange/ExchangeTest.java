@@ -11,6 +11,7 @@ import ch.qos.logback.core.read.ListAppender;
 import io.milena.common.Clock;
 import io.milena.log.batch.AppendOrigin;
 import io.milena.log.batch.AppendOutcome;
+import io.milena.log.segment.CompactionState;
 import io.milena.log.segment.FileRegion;
 import io.milena.log.segment.LogView;
 import io.milena.metadata.image.MetadataRecord;
@@ -185,11 +186,35 @@ class ExchangeTest {
                   .anyMatch(event ->
                       event
                           .getFormattedMessage()
-                          .contains("replication in versions 2 to 3, and was asked in 1")));
+                          .contains("replication in versions 3 to 4, and was asked in 2")));
     } finally {
       logger.detachAppender(logged);
       newer.stop(0).join();
     }
+  }
+
+  @Test
+  void followerUsesThePreviousVersionUntilItsLeaderIsUpgraded() {
+    node(1).newestVersion = ExchangeFormat.OLDEST_VERSION;
+    node(1).relay().cut();
+    append(1, 0, 10).outcome();
+    catchUpWithCompactedLeader(2);
+    assertThat(replica(2, 0).view().log().compaction()).isEqualTo(CompactionState.NONE);
+
+    node(1).newestVersion = ExchangeFormat.VERSION;
+    node(1).relay().cut();
+    catchUpWithCompactedLeader(3);
+    assertThat(replica(2, 0).view().log().compaction().compactedOffset()).isEqualTo(3);
+  }
+
+  /** Makes node 2 copy one record of partition 0 that its leader counts as compacted. */
+  private void catchUpWithCompactedLeader(long compactedOffset) {
+    TestReplica follower = replica(2, 0);
+    follower.stepDown(1);
+    append(1, 0, 10);
+    replica(1, 0).updateCompaction(CompactionState.of(compactedOffset, 0, 0));
+    follower.follow(1, 1);
+    awaitEqual(1, 2);
   }
 
   private static boolean isCaughtUp(TestReplica leader, TestReplica follower) {

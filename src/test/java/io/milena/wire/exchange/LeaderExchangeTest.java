@@ -80,7 +80,7 @@ class LeaderExchangeTest {
 
   private Errors answerTo(Consumer<ExchangeRequestWriter> hello) throws Exception {
     ByteBuffer answer = ask(hello, _ -> {});
-    return ExchangeAnswerReader.read(answer, (_, _, _, _, _, _, _, _) -> {});
+    return ExchangeAnswerReader.read(answer, (_, _, _, _, _, _, _, _, _) -> {});
   }
 
   @Test

@@ -6,6 +6,7 @@ import io.milena.log.batch.AppendOrigin;
 import io.milena.log.batch.AppendOutcome;
 import io.milena.log.batch.LogConfig;
 import io.milena.log.recovery.OpenState;
+import io.milena.log.segment.CompactionState;
 import io.milena.log.segment.LogFailedException;
 import io.milena.replication.FollowedAnswer;
 import io.milena.replication.FollowerPosition;
@@ -98,6 +99,11 @@ final class TestReplica implements Replica {
 
   synchronized void advanceLogStartOffset(long offset) {
     log.advanceLogStartOffset(offset);
+    publish();
+  }
+
+  synchronized void updateCompaction(CompactionState state) {
+    log.updateCompaction(state);
     publish();
   }
 

@@ -45,6 +45,9 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
   /** How long a closed actor refuses what was on its way to it; then it stops. */
   private static final Duration LINGER = Duration.ofSeconds(10);
 
+  /** How long a leader keeps expired tombstones for a follower whose catch-up has stalled. */
+  private static final Duration CATCH_UP_STALL_MAX = Duration.ofMinutes(5);
+
   /**
    * What the actor is given by {@link LocalReplicas}.
    *
@@ -405,6 +408,15 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
     switch (followed) {
       case FollowedAnswer.Unchanged _ -> {}
       case FollowedAnswer.Followed _, FollowedAnswer.Refused _ -> onFollowed();
+      case FollowedAnswer.Rebuilding(long fromOffset) -> {
+        LOG.info(
+            "Rebuilding {} from its leader. The local log ended at offset {}, and compaction has"
+                + " removed records that are needed to continue from there",
+            handle.partition(),
+            fromOffset);
+        onFollowed();
+        environment.checkpointSoon().run();
+      }
       case FollowedAnswer.Truncated truncated -> {
         logTruncation(truncated, answered.answer());
         onFollowed();
@@ -545,6 +557,8 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
 
   private void onChangeLog(ReplicaCommand.ChangeLog change) {
     try {
+      log.limitPurges(
+          core.purgeLimit(environment.clock().monotonicNanos(), CATCH_UP_STALL_MAX.toNanos()));
       change.change().apply(log);
       publish();
       change.done().complete(null);

@@ -3,6 +3,7 @@ package io.milena.replication.actor.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import akka.actor.testkit.typed.javadsl.TestInbox;
+import io.milena.log.segment.CompactionState;
 import io.milena.replication.FollowerPosition;
 import io.milena.replication.LeaderAnswer;
 import io.milena.replication.ReplicaRole;
@@ -72,6 +73,7 @@ class ReplicaHandleTest {
   }
 
   private static LeaderAnswer answer() {
-    return new LeaderAnswer(3, 0, -1, Errors.NONE, 0, 0, null, MemoryRecords.EMPTY);
+    return new LeaderAnswer(
+        3, 0, -1, Errors.NONE, 0, 0, null, CompactionState.NONE, MemoryRecords.EMPTY);
   }
 }

@@ -1,0 +1,104 @@
+package io.milena.replication;
+
+import static io.milena.log.segment.CompactionState.NO_SOURCE;
+
+import io.milena.log.ReplicatedLog;
+import io.milena.log.segment.CompactionState;
+import java.nio.ByteBuffer;
+import org.apache.kafka.common.record.TimestampType;
+import org.apache.kafka.common.record.internal.DefaultRecordBatch;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.RecordBatch;
+
+/**
+ * The rules for copying a compacted log, which ensure that a consumer derives the same state from
+ * every in-sync replica. Each replica compacts on its own schedule, so a follower can meet a leader
+ * that no longer has the records that the follower missed.
+ *
+ * <p>A follower discards its log and copies it again (a <em>rebuild</em>) in two cases:
+ *
+ * <ol>
+ *   <li>The leader has purged a tombstone or a marker at or after the follower's log end. The
+ *       follower would otherwise keep the deleted record, or never complete the transaction.
+ *   <li>The follower's log is a partial copy that another leader epoch, or a truncation, left
+ *       behind. It lacks records whose replacements the current leader may never have had.
+ * </ol>
+ *
+ * <p>Neither case can affect a replica that is in sync or eligible to lead (KIP-966), because only
+ * committed records are compacted and such a replica has all of them. The rules need no clock and
+ * no knowledge of absent replicas, so an absent replica never delays compaction.
+ */
+final class CompactedCopy {
+
+  private CompactedCopy() {}
+
+  /**
+   * Returns whether a follower must discard its log before it accepts records from a leader.
+   *
+   * @param own the follower's state
+   * @param logEndOffset the follower's log end offset
+   * @param leader the state of the leader's log when the records were read
+   */
+  static boolean mustRebuild(
+      CompactionState own, long logEndOffset, CompactionState leader, int leaderEpoch) {
+    boolean sameLeader = own.sourceEpoch() == leaderEpoch;
+    // A copy that started after the leader's last purge has nothing that a purged record deleted.
+    boolean startedAfterPurge = sameLeader && own.sourcePurgeCount() == leader.purgeCount();
+    return (logEndOffset < leader.purgedOffset() && !startedAfterPurge)
+        || (own.isPartial(logEndOffset) && !sameLeader);
+  }
+
+  /**
+   * Returns the state that a follower must store before it appends records from a leader. The
+   * follower inherits the leader's gaps, and must report them if it becomes the leader later.
+   *
+   * @param fromNothing whether the follower has just discarded its log
+   */
+  static CompactionState beforeAppend(
+      CompactionState own,
+      long logEndOffset,
+      boolean fromNothing,
+      CompactionState leader,
+      int leaderEpoch) {
+    if (logEndOffset >= leader.compactedOffset()) {
+      return own;
+    }
+    int sourcePurgeCount = own.sourceEpoch() == leaderEpoch ? own.sourcePurgeCount() : NO_SOURCE;
+    return new CompactionState(
+        Math.min(own.cleanOffset(), logEndOffset),
+        Math.max(own.compactedOffset(), leader.compactedOffset()),
+        logEndOffset < leader.purgedOffset()
+            ? Math.max(own.purgedOffset(), leader.purgedOffset())
+            : own.purgedOffset(),
+        own.purgeCount(),
+        leaderEpoch,
+        fromNothing ? leader.purgeCount() : sourcePurgeCount);
+  }
+
+  /**
+   * Turns a partial copy into the log that all replicas must copy, after an unclean election has
+   * made it the leader. This method appends an empty batch and counts it as purged. No other
+   * replica has that batch, so each of them is rebuilt instead of keeping records that the leader
+   * lacks.
+   */
+  static void makeAuthoritative(ReplicatedLog log, int leaderEpoch) {
+    long offset = log.logEndOffset();
+    // The log remains partial until the append, so a crash between the steps repeats both.
+    log.updateCompaction(CompactionState.of(offset + 1, offset + 1, 0));
+    ByteBuffer batch = ByteBuffer.allocate(DefaultRecordBatch.RECORD_BATCH_OVERHEAD);
+    DefaultRecordBatch.writeEmptyHeader(
+        batch,
+        RecordBatch.CURRENT_MAGIC_VALUE,
+        RecordBatch.NO_PRODUCER_ID,
+        RecordBatch.NO_PRODUCER_EPOCH,
+        RecordBatch.NO_SEQUENCE,
+        offset,
+        offset,
+        leaderEpoch,
+        TimestampType.CREATE_TIME,
+        RecordBatch.NO_TIMESTAMP,
+        false,
+        false);
+    log.appendAsFollower(MemoryRecords.readableRecords(batch.flip()), 0);
+  }
+}
