@@ -19,7 +19,7 @@ import org.apache.kafka.common.TopicPartition;
  * -5                            so many before the end
  * 2026-01-31T12:00:00+01:00     the first record that is not older; without a zone it is UTC
  * 2026-01-31                    the same, at midnight
- * -15m                          the same, so long ago: ms, s, m, h, d
+ * -15m                          the same, so long ago: any {@link DurationText}
  * timestamp:1769860800000       the same, in milliseconds since 1970
  * </pre>
  *
@@ -30,7 +30,8 @@ public sealed interface StartOffset {
   /** How it is written, for help and errors. */
   String SYNTAX =
       "earliest, latest, an offset, -5 (the last five), or a time: 2026-01-31,"
-          + " 2026-01-31T12:00:00Z, -15m, timestamp:1769860800000 (milliseconds)";
+          + " 2026-01-31T12:00:00+01:00 (UTC without a zone), -15m, -3d,"
+          + " timestamp:1769860800000 (milliseconds)";
 
   /** Before a time; only so can it be in milliseconds, as a number alone is an offset. */
   String TIMESTAMP = "timestamp:";
@@ -74,7 +75,7 @@ public sealed interface StartOffset {
                         ? new At(Long.parseLong(word))
                         : new AtTime(TimeText.parse(word, nowMs, false));
       };
-    } catch (IllegalArgumentException _) {
+    } catch (IllegalArgumentException | InputException _) {
       throw new InputException(
           "'%s' is no place to begin: say %s".formatted(SentJson.shown(text), SYNTAX));
     }

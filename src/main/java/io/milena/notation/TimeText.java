@@ -1,22 +1,17 @@
 package io.milena.notation;
 
 import java.time.DateTimeException;
+import java.time.Instant;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.LocalTime;
 import java.time.ZoneOffset;
 import java.util.Locale;
-import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Points in time as a person writes them. */
-final class TimeText {
-
-  private static final Pattern RELATIVE = Pattern.compile("-(\\d{1,9})(ms|s|m|h|d)");
-
-  private static final Map<String, Long> UNITS_MS =
-      Map.of("ms", 1L, "s", 1_000L, "m", 60_000L, "h", 3_600_000L, "d", 86_400_000L);
+public final class TimeText {
 
   /**
    * ISO 8601, and what people make of it: a space for the T, hours without minutes in the zone. In
@@ -25,7 +20,7 @@ final class TimeText {
   private static final Pattern ABSOLUTE =
       Pattern.compile(
           "(\\d{4}-\\d\\d-\\d\\d)(?:[T ](\\d\\d:\\d\\d(?::\\d\\d(?:\\.\\d{1,9})?)?))?"
-              + "(?:Z|(?:([+ -])(\\d\\d)(?::?(\\d\\d))?))?");
+              + "(?: ?(?:Z|UTC)|(?: ?(?:UTC)?([+ -])(\\d\\d)(?::?(\\d\\d))?))?");
 
   private TimeText() {}
 
@@ -37,14 +32,21 @@ final class TimeText {
    * @throws IllegalArgumentException when it is none
    */
   static long parse(String text, long nowMs, boolean isMarked) {
-    Matcher relative = RELATIVE.matcher(text);
-    if (relative.matches()) {
-      long ago = Long.parseLong(relative.group(1)) * UNITS_MS.getOrDefault(relative.group(2), 1L);
-      return Math.max(0, nowMs - ago);
+    if (text.startsWith("-")) {
+      return Math.max(0, nowMs - DurationText.parseMs(text.substring(1)));
     }
     if (isMarked && text.matches("\\d+")) {
       return Long.parseLong(text);
     }
+    return Math.max(0, instant(text).toEpochMilli());
+  }
+
+  /**
+   * Parses a date, or a date and time. Without a zone it is in UTC.
+   *
+   * @throws IllegalArgumentException if the text is neither
+   */
+  public static Instant instant(String text) {
     Matcher absolute = ABSOLUTE.matcher(text.toUpperCase(Locale.ROOT));
     if (!absolute.matches()) {
       throw new IllegalArgumentException(text);
@@ -52,11 +54,7 @@ final class TimeText {
     try {
       LocalTime time =
           absolute.group(2) == null ? LocalTime.MIDNIGHT : LocalTime.parse(absolute.group(2));
-      return Math.max(
-          0,
-          LocalDateTime.of(LocalDate.parse(absolute.group(1)), time)
-              .toInstant(zone(absolute))
-              .toEpochMilli());
+      return LocalDateTime.of(LocalDate.parse(absolute.group(1)), time).toInstant(zone(absolute));
     } catch (DateTimeException impossible) {
       throw new IllegalArgumentException(text, impossible);
     }
