@@ -43,7 +43,7 @@ public final class Connection {
 
   private static final String PLAINTEXT = "PLAINTEXT";
 
-  private static final double DEFAULT_TIMEOUT_SECONDS = 15;
+  private static final long DEFAULT_TIMEOUT_MS = 15_000;
   private static final Duration CONNECT_PAUSE = Duration.ofMillis(200);
 
   @Option(
@@ -72,11 +72,12 @@ public final class Connection {
 
   @Option(
       names = "--timeout",
-      paramLabel = "SECONDS",
+      paramLabel = "DURATION",
+      converter = DurationConverter.class,
       description =
-          "How long to wait for the cluster's answers. Default: 15, and not at all where nobody"
+          "How long to wait for the cluster's answers. Default: 15s, and not at all where nobody"
               + " listens yet.")
-  private @Nullable Double timeoutSeconds;
+  private @Nullable Duration timeout;
 
   /** The addresses given, as the clients take them. */
   public String bootstrap() {
@@ -263,11 +264,11 @@ public final class Connection {
   }
 
   private int timeoutMs() {
-    double seconds = timeoutSeconds == null ? DEFAULT_TIMEOUT_SECONDS : timeoutSeconds;
-    if (!(seconds > 0)) {
+    long ms = timeout == null ? DEFAULT_TIMEOUT_MS : timeout.toMillis();
+    if (ms == 0) {
       throw CliException.usage("--timeout must be more than 0 seconds");
     }
-    return Math.clamp(Math.round(seconds * 1_000), 1, Integer.MAX_VALUE);
+    return Math.clamp(ms, 1, Integer.MAX_VALUE);
   }
 
   /**
@@ -287,7 +288,7 @@ public final class Connection {
         }
         reasons.add(fault.get());
       }
-    } while (timeoutSeconds != null
+    } while (timeout != null
         && reasons.contains(BootstrapProbe.REFUSED)
         && pauseBefore(deadlineNanos));
     throw new CliException(

@@ -1,6 +1,7 @@
 package io.milena.cli;
 
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -115,11 +116,12 @@ final class StartCommand implements Callable<Integer> {
 
   @Option(
       names = "--ready-timeout",
-      paramLabel = "SECONDS",
+      paramLabel = "DURATION",
+      converter = DurationConverter.class,
       description =
           "With --daemon: wait so long until the node is ready, for other nodes too; then give up"
-              + " waiting, not the node. Default: 300, and 5 for other nodes.")
-  private int readyTimeoutSeconds = 300;
+              + " waiting, not the node. Default: 5m, and 5s for other nodes.")
+  private Duration readyTimeout = Duration.ofMinutes(5);
 
   @Override
   public Integer call() {

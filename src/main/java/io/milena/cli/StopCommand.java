@@ -1,6 +1,7 @@
 package io.milena.cli;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
+import io.milena.notation.DurationText;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -23,7 +24,7 @@ import picocli.CommandLine.Option;
     footerHeading = "%nExamples:%n",
     footer = {
       "  bin/milena stop",
-      "  bin/milena stop --data /var/lib/milena --wait 120",
+      "  bin/milena stop --data /var/lib/milena --wait 2m",
       "",
       "Exit codes: 0 stopped, 3 no node was running there, 4 still stopping after --wait."
     })
@@ -43,10 +44,11 @@ final class StopCommand implements Callable<Integer> {
 
   @Option(
       names = "--wait",
-      paramLabel = "SECONDS",
-      defaultValue = "60",
+      paramLabel = "DURATION",
+      converter = DurationConverter.class,
+      defaultValue = "60s",
       description = "How long to wait. Default: ${DEFAULT-VALUE}.")
-  private int waitSeconds = 60;
+  private Duration wait = Duration.ofMinutes(1);
 
   @Option(
       names = "--force",
@@ -80,7 +82,7 @@ final class StopCommand implements Callable<Integer> {
                 + ": stop it as the user who started it");
       }
     }
-    long deadline = System.nanoTime() + Duration.ofSeconds(waitSeconds).toNanos();
+    long deadline = System.nanoTime() + wait.toNanos();
     ArrayNode report = Output.array();
     for (Stopping each : running) {
       boolean isKilled = awaitEnd(each, deadline);
@@ -109,8 +111,8 @@ final class StopCommand implements Callable<Integer> {
     if (!isForced) {
       throw new CliException(
           ExitCode.UNREACHABLE,
-          "process %d is still stopping after %d s: wait with a larger --wait, or kill it with --force (log: %s)"
-              .formatted(pid, waitSeconds, each.directory().log()));
+          "process %d is still stopping after %s: wait with a larger --wait, or kill it with --force (log: %s)"
+              .formatted(pid, DurationText.format(wait.toMillis()), each.directory().log()));
     }
     boolean isKilled = each.node().destroyForcibly();
     if (!isGoneBy(each, System.nanoTime() + KILL_WAIT.toNanos())) {

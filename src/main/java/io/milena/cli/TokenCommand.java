@@ -1,11 +1,13 @@
 package io.milena.cli;
 
+import io.milena.notation.DurationText;
+import io.milena.notation.InputException;
 import io.milena.security.JoinToken;
 import java.io.Console;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.LocalTime;
+import java.time.OffsetDateTime;
 import java.time.ZoneId;
 import java.time.temporal.ChronoUnit;
 import java.util.concurrent.Callable;
@@ -35,10 +37,10 @@ import picocli.CommandLine.Option;
 final class TokenCommand implements Callable<Integer> {
 
   @Option(
-      names = "--minutes",
-      paramLabel = "N",
-      description = "For how long it is good. Default: ${DEFAULT-VALUE}.")
-  private int minutes = 60;
+      names = {"--valid-for", "--minutes"},
+      paramLabel = "DURATION",
+      description = "How long the token is valid, such as 3d. A number is in minutes. Default: 1h.")
+  private String validFor = "1h";
 
   @Mixin private Connection connection = new Connection();
   @Mixin private Output output = new Output();
@@ -46,8 +48,14 @@ final class TokenCommand implements Callable<Integer> {
   @Override
   @SuppressWarnings("SystemConsoleNull") // It is, unless the JDK's own terminal support is there.
   public Integer call() {
-    if (minutes < 1) {
-      throw CliException.usage("--minutes must be 1 or more");
+    long lifetimeMs;
+    try {
+      lifetimeMs = DurationText.parseMs(validFor.matches("\\d+") ? validFor + "m" : validFor);
+    } catch (InputException e) {
+      throw CliException.usage("--valid-for: " + e.getMessage());
+    }
+    if (lifetimeMs < Duration.ofMinutes(1).toMillis()) {
+      throw CliException.usage("--valid-for must be at least 1m");
     }
     try (Admin admin = connection.admin()) {
       X509Certificate authority = connection.authority();
@@ -57,7 +65,7 @@ final class TokenCommand implements Callable<Integer> {
                   .createDelegationToken(
                       new CreateDelegationTokenOptions()
                           .owner(JoinToken.OWNER)
-                          .maxLifetimeMs(Duration.ofMinutes(minutes).toMillis()))
+                          .maxLifetimeMs(lifetimeMs))
                   .delegationToken(),
               "make a token");
       JoinToken token =
@@ -76,7 +84,7 @@ final class TokenCommand implements Callable<Integer> {
         output.remark(
             "It lets one node in, until %s: MILENA_TOKEN=... bin/milena start --secure --join %s"
                 .formatted(
-                    LocalTime.ofInstant(expires, ZoneId.systemDefault())
+                    OffsetDateTime.ofInstant(expires, ZoneId.systemDefault())
                         .truncatedTo(ChronoUnit.MINUTES),
                     connection.bootstrap()));
       }

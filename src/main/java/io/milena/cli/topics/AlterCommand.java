@@ -2,6 +2,7 @@ package io.milena.cli.topics;
 
 import io.milena.cli.CliException;
 import io.milena.cli.Connection;
+import io.milena.cli.DurationConverter;
 import io.milena.cli.ExitCode;
 import io.milena.cli.Failures;
 import io.milena.cli.Output;
@@ -29,7 +30,7 @@ import picocli.CommandLine.Parameters;
     description = "Change a topic's configuration, or add partitions to it.",
     footerHeading = "%nExamples:%n",
     footer = {
-      "  bin/milena topics alter orders --config retention.ms=3600000",
+      "  bin/milena topics alter orders --config retention.ms=3d",
       "  bin/milena topics alter orders --delete-config retention.ms",
       "  bin/milena topics alter orders --partitions 12",
       "",
@@ -43,7 +44,7 @@ final class AlterCommand implements Callable<Integer> {
   @Option(
       names = {"-c", "--config"},
       paramLabel = "KEY=VALUE",
-      description = "Set a configuration. Repeatable.")
+      description = "Set a configuration; *.ms values may have units, such as 3d. Repeatable.")
   private Map<String, String> configs = new LinkedHashMap<>();
 
   @Option(
@@ -64,8 +65,10 @@ final class AlterCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     List<AlterConfigOp> operations = new ArrayList<>();
-    configs.forEach((key, value) ->
-        operations.add(new AlterConfigOp(new ConfigEntry(key, value), AlterConfigOp.OpType.SET)));
+    DurationConverter.inMilliseconds(configs)
+        .forEach((key, value) ->
+            operations.add(
+                new AlterConfigOp(new ConfigEntry(key, value), AlterConfigOp.OpType.SET)));
     deletedConfigs.forEach(key ->
         operations.add(new AlterConfigOp(new ConfigEntry(key, ""), AlterConfigOp.OpType.DELETE)));
     if (operations.isEmpty() && partitions == null) {

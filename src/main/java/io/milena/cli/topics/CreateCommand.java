@@ -2,6 +2,7 @@ package io.milena.cli.topics;
 
 import io.milena.cli.CliException;
 import io.milena.cli.Connection;
+import io.milena.cli.DurationConverter;
 import io.milena.cli.ExitCode;
 import io.milena.cli.Failures;
 import io.milena.cli.Output;
@@ -53,7 +54,9 @@ final class CreateCommand implements Callable<Integer> {
   @Option(
       names = {"-c", "--config"},
       paramLabel = "KEY=VALUE",
-      description = "A topic configuration under Kafka's name. Repeatable.")
+      description =
+          "A topic configuration under Kafka's name; *.ms values may have units, such as 3d."
+              + " Repeatable.")
   private Map<String, String> configs = new LinkedHashMap<>();
 
   @Option(names = "--if-not-exists", description = "Leave a topic that exists as it is.")
@@ -80,7 +83,7 @@ final class CreateCommand implements Callable<Integer> {
                         name,
                         Optional.ofNullable(partitions),
                         Optional.ofNullable(replicationFactor))
-                    .configs(configs))
+                    .configs(DurationConverter.inMilliseconds(configs)))
             .toList();
     Several several = new Several(output, "topic");
     try (Admin admin = connection.admin()) {

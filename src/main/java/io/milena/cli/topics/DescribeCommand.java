@@ -9,6 +9,7 @@ import io.milena.cli.Output;
 import io.milena.cli.PartitionOffsets;
 import io.milena.cli.Several;
 import io.milena.cli.Table;
+import io.milena.notation.DurationText;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -111,8 +112,13 @@ final class DescribeCommand implements Callable<Integer> {
     if (!output.isJson()) {
       output.line("topic    " + topic.name() + (topic.isInternal() ? " (internal)" : ""));
       output.line("id       " + topic.topicId());
-      configs.forEach(
-          (key, entry) -> output.line("config   " + key + "=" + entry.value() + origin(entry)));
+      configs.forEach((key, entry) ->
+          output.line(
+              "config   "
+                  + key
+                  + "="
+                  + DurationText.describeSetting(key, String.valueOf(entry.value()))
+                  + origin(entry)));
       table.lines().forEach(output::line);
     }
     ends.tellMissing(output);

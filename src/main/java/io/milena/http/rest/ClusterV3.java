@@ -13,6 +13,7 @@ import io.milena.http.KafkaApis;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.TopicImage;
+import io.milena.notation.DurationText;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -208,7 +209,11 @@ public final class ClusterV3 {
           .add(
               new CreateTopicsRequestData.CreatableTopicConfig()
                   .setName(config.path("name").asText())
-                  .setValue(config.hasNonNull("value") ? config.path("value").asText() : null));
+                  .setValue(
+                      config.hasNonNull("value")
+                          ? DurationText.settingValue(
+                              config.path("name").asText(), config.path("value").asText())
+                          : null));
     }
     boolean validateOnly = body.path("validate_only").asBoolean();
     CreateTopicsRequestData request =

@@ -11,6 +11,7 @@ import io.milena.http.Exchange;
 import io.milena.http.HttpFailure;
 import io.milena.http.HttpNode;
 import io.milena.http.KafkaApis;
+import io.milena.notation.DurationText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -252,7 +253,10 @@ public final class ConfigsV3 {
       ResourcesV3 resources, Owner owner, DescribeConfigsResourceResult config) {
     ObjectNode answer =
         resources
-            .resource(owner.kind(), owner.path() + "/" + config.name(), owner.crn() + config.name())
+            .resource(
+                owner.kind(),
+                owner.path() + "/" + ResourcesV3.segment(config.name()),
+                owner.crn() + ResourcesV3.segment(config.name()))
             .put("name", config.name())
             .put("value", config.value())
             .put("is_default", isDefault(config))
@@ -288,7 +292,7 @@ public final class ConfigsV3 {
     }
     return value.isNull()
         ? change(name, null, AlterConfigOp.OpType.DELETE)
-        : change(name, value.asText(), AlterConfigOp.OpType.SET);
+        : change(name, DurationText.settingValue(name, value.asText()), AlterConfigOp.OpType.SET);
   }
 
   private static List<AlterableConfig> changes(JsonNode body) {

@@ -1,13 +1,14 @@
 package io.milena.cli.connect.local;
 
 import io.milena.cli.CliException;
+import io.milena.cli.DurationConverter;
 import io.milena.cli.ExitCode;
 import io.milena.cli.Output;
 import io.milena.cli.Several;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.OptionalLong;
 import java.util.concurrent.Callable;
-import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -25,10 +26,11 @@ public final class StopCommand implements Callable<Integer> {
 
   @Option(
       names = "--wait",
-      paramLabel = "SECONDS",
-      defaultValue = "60",
+      paramLabel = "DURATION",
+      converter = DurationConverter.class,
+      defaultValue = "60s",
       description = "After so long it is killed, which loses nothing. Default: ${DEFAULT-VALUE}.")
-  private int waitSeconds = 60;
+  private Duration wait = Duration.ofMinutes(1);
 
   @Mixin private LocalWorker worker = new LocalWorker();
   @Mixin private Output output = new Output();
@@ -49,7 +51,7 @@ public final class StopCommand implements Callable<Integer> {
                 new CliException(
                     ExitCode.FAILURE,
                     "cannot stop process %d: stop it as the user who started it".formatted(pid)));
-    long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(waitSeconds);
+    long deadlineNanos = System.nanoTime() + wait.toNanos();
     boolean isKilled = false;
     while (worker.running().equals(OptionalLong.of(pid))) {
       if (!isKilled && System.nanoTime() - deadlineNanos > 0) {
