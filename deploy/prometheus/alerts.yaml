@@ -51,6 +51,13 @@ groups:
         annotations:
           summary: "Consumer group {{ $labels.group }} is {{ $value | humanizeDuration }} behind"
           description: "'bin/milena groups describe {{ $labels.group }}' shows in which partitions, and who reads them."
+      - alert: MilenaConsumerGroupLagUnknown
+        expr: max by (group) (milena_group_lag_unknown_partitions) > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "The lag of consumer group {{ $labels.group }} is unknown in {{ $value }} partitions"
+          description: "They hold records but have no committed offset, or have no leader. See 'bin/milena groups describe {{ $labels.group }}'."
       - alert: MilenaMalformedConnections
         expr: rate(milena_kafka_connections_malformed_total[5m]) > 0.1
         for: 10m

@@ -8,6 +8,7 @@ import java.util.function.Predicate;
 import org.apache.kafka.clients.consumer.internals.ConsumerProtocol;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A group as its coordinator last published it: who reads this wakes no actor. Times are
@@ -57,6 +58,12 @@ public record GroupStatus(
         .setProtocolType(protocolType)
         .setGroupState(state.protocolName())
         .setGroupType(ClassicGroup.TYPE);
+  }
+
+  /** Returns the committed offset of a partition, or null if there is none. */
+  public @Nullable CommittedOffset committed(TopicPartition partition) {
+    Map<Integer, CommittedOffset> ofTopic = offsets.get(partition.topic());
+    return ofTopic == null ? null : ofTopic.get(partition.partition());
   }
 
   /** Who reads which partition; nothing of a group that is not one of consumers. */

@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
@@ -36,13 +37,15 @@ public record GroupDiagnosis(
   /** As many rebalances as a group remembers, within this time, are too many. */
   static final long RESTLESS_MS = 300_000;
 
-  /** What is the matter with a group, if anything: the one cause that is to be mended first. */
-  public Optional<Finding> of(GroupStatus group) {
+  /** Returns the most urgent problem of a group in some topics, if it has one. */
+  public Optional<Finding> of(GroupStatus whole, Predicate<String> topics) {
+    GroupStatus group = whole.within(topics);
     return slowRebalance(group)
         .or(() -> restless(group))
         .or(() -> standsStill(group))
         .or(() -> overtaken(group))
-        .or(() -> deserted(group));
+        .or(() -> deserted(group, topics))
+        .or(() -> uncommitted(group, topics));
   }
 
   private Optional<Finding> slowRebalance(GroupStatus group) {
@@ -154,12 +157,22 @@ public record GroupDiagnosis(
   }
 
   /** A group that never has members, as Flink's, goes on all the same while it commits. */
-  private Optional<Finding> deserted(GroupStatus group) {
+  private Optional<Finding> deserted(GroupStatus group, Predicate<String> topics) {
     long lastCommitMs = lastCommitMs(group);
-    long lag = survey.lag(group);
     boolean mayGoOn =
         lastCommitMs > group.sinceMs() && survey.atMs() - lastCommitMs < STANDS_STILL_MS;
-    if (!group.members().isEmpty() || lag == 0 || mayGoOn) {
+    if (!group.members().isEmpty() || mayGoOn) {
+      return Optional.empty();
+    }
+    List<Place> nearEnd =
+        places(group)
+            .filter(place -> {
+              NodeReport.Partition led = led(place);
+              return led != null && Backlog.mayBeOnlyMarkers(led.lag(place.committed()));
+            })
+            .toList();
+    long lag = survey.lag(group, topics, backlogs.apply(nearEnd)).known();
+    if (lag == 0) {
       return Optional.empty();
     }
     return finding(
@@ -173,6 +186,39 @@ public record GroupDiagnosis(
                 : ": " + group.rebalances().getFirst().what() + "."),
         "Start its consumers, or delete the group if it is no longer needed.",
         Math.max(group.sinceMs(), lastCommitMs));
+  }
+
+  /** Reports partitions that hold records but have no committed offset. */
+  private Optional<Finding> uncommitted(GroupStatus group, Predicate<String> topics) {
+    List<NodeReport.Partition> unknown =
+        GroupLag.partitions(group, survey.image()).stream()
+            .filter(each -> topics.test(each.topic()) && group.committed(each) == null)
+            .flatMap(each -> Stream.ofNullable(survey.partition(each.topic(), each.partition())))
+            .filter(led -> led.lag(0) > 0)
+            .sorted(
+                Comparator.comparing(NodeReport.Partition::topic)
+                    .thenComparingInt(NodeReport.Partition::partition))
+            .toList();
+    if (unknown.isEmpty()) {
+      return Optional.empty();
+    }
+    // A group that has just started, or that never commits, is not necessarily in trouble.
+    boolean isOverdue =
+        group.state() == GroupState.STABLE
+            && !group.offsets().isEmpty()
+            && survey.atMs() - group.sinceMs() >= STANDS_STILL_MS;
+    NodeReport.Partition first = unknown.getFirst();
+    return finding(
+        isOverdue ? Severity.WARNING : Severity.NOTE,
+        group,
+        "has no committed offset in %s-%d%s"
+            .formatted(first.topic(), first.partition(), andMore(unknown.size())),
+        "Its lag there is unknown: up to %s may be unread."
+            .formatted(
+                Finding.count(unknown.stream().mapToLong(led -> led.lag(0)).sum(), "record")),
+        "Check that its consumers process and commit these partitions. Without a committed offset,"
+            + " a restarted consumer begins where `auto.offset.reset` specifies.",
+        group.sinceMs());
   }
 
   /** Where a group is, in each partition for which it has committed. */

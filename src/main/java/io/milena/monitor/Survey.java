@@ -1,13 +1,16 @@
 package io.milena.monitor;
 
+import io.milena.group.CommittedOffset;
 import io.milena.group.GroupStatus;
 import io.milena.metadata.image.MetadataImage;
+import io.milena.monitor.Backlog.Place;
 import io.milena.monitor.NodeReport.Partition;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
@@ -119,16 +122,36 @@ public final class Survey {
     return Collections.unmodifiableCollection(counters.uses().values());
   }
 
-  /** Offsets that a group has before it, in all partitions for which it has committed one. */
-  public long lag(GroupStatus group) {
-    long lag = 0;
-    for (var topic : group.offsets().entrySet()) {
-      for (var committed : topic.getValue().entrySet()) {
-        Partition led = partition(topic.getKey(), committed.getKey());
-        lag += led == null ? 0 : led.lag(committed.getValue().offset());
+  /**
+   * Returns the lag of a group in some topics.
+   *
+   * @param backlogs what leaders have reported, to recognize lag that is only transaction markers
+   */
+  public GroupLag lag(GroupStatus group, Predicate<String> topics, Map<Place, Backlog> backlogs) {
+    GroupLag lag = GroupLag.ZERO;
+    for (TopicPartition partition : GroupLag.partitions(group, image)) {
+      boolean exists =
+          counters.partitions().containsKey(partition) || image.topic(partition.topic()) != null;
+      if (exists && topics.test(partition.topic())) {
+        lag = lag.plus(lag(group, partition, backlogs));
       }
     }
     return lag;
+  }
+
+  /**
+   * Returns the lag of a group in one partition, or null if it is {@linkplain GroupLag unknown}.
+   */
+  public @Nullable Long lag(
+      GroupStatus group, TopicPartition partition, Map<Place, Backlog> backlogs) {
+    Partition led = counters.partitions().get(partition);
+    CommittedOffset committed = group.committed(partition);
+    if (led == null || (committed == null && led.lag(0) > 0)) {
+      return null;
+    }
+    Place place = new Place(partition, committed == null ? 0 : committed.offset());
+    Backlog backlog = backlogs.get(place);
+    return backlog != null && backlog.records() == 0 ? 0 : led.lag(place.committed());
   }
 
   /**

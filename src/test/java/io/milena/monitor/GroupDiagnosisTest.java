@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.group.GroupState;
 import io.milena.group.GroupStatus;
+import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
@@ -25,7 +27,7 @@ class GroupDiagnosisTest {
             places ->
                 places.stream()
                     .collect(Collectors.toMap(place -> place, _ -> new Backlog(1, oldestMs))))
-        .of(group)
+        .of(group, _ -> true)
         .map(found ->
             found.severity()
                 + " "
@@ -96,5 +98,31 @@ class GroupDiagnosisTest {
         .contains("NOTE", "1,204 waiting records: somebody left.");
     assertThat(at(2_000, group(GroupState.EMPTY, 1, 10, 1_000))).isEmpty();
     assertThat(at(2_000, group(GroupState.EMPTY, 1, 1_214, 0))).isEmpty();
+  }
+
+  @Test
+  void aPartitionWithoutACommitIsReportedUnlessItIsEmpty() {
+    GroupStatus stable = group(GroupState.STABLE, 1, 0, 0);
+    GroupStatus group =
+        new GroupStatus(
+            "billing",
+            "consumer",
+            GroupState.STABLE,
+            0,
+            stable.members(),
+            List.of(),
+            Map.of("other", Map.of()));
+    assertThat(at(1_000, group))
+        .contains("NOTE", "no committed offset in orders-0", "up to 1,214 records");
+    assertThat(at(60_000, group)).contains("WARNING");
+    led = orders(7, 7, 7);
+    assertThat(at(60_000, group)).isEmpty();
+  }
+
+  @Test
+  void lagIsUnknownWhileTheLeaderDoesNotReport() {
+    GroupStatus group = group(GroupState.STABLE, 1, 10, 0);
+    Survey silent = survey(null, 0, new NodeReport.Partition("other", 0, 0, 0, 0, 0, 0), group);
+    assertThat(silent.lag(group, Reports.ORDERS, Map.of())).isNull();
   }
 }

@@ -9,10 +9,12 @@ import io.milena.cli.Output;
 import io.milena.cli.PartitionOffsets;
 import io.milena.cli.Several;
 import io.milena.cli.Table;
+import io.milena.monitor.GroupLag;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;
@@ -22,6 +24,7 @@ import org.apache.kafka.clients.admin.ConsumerGroupDescription;
 import org.apache.kafka.clients.admin.MemberDescription;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.consumer.internals.ConsumerProtocol;
 import org.apache.kafka.common.GroupType;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.TopicPartition;
@@ -144,18 +147,33 @@ final class DescribeCommand implements Callable<Integer> {
                 .topicPartitions()
                 .forEach(partition -> owners.put(partition, member)));
     TreeSet<TopicPartition> partitions = new TreeSet<>(PartitionOffsets.ORDER);
-    partitions.addAll(committed.keySet());
-    partitions.addAll(owners.keySet());
+    partitions.addAll(
+        GroupLag.partitions(
+            group.isSimpleConsumerGroup() ? "" : ConsumerProtocol.PROTOCOL_TYPE,
+            owners.keySet(),
+            committed.keySet(),
+            topic -> partitionCount(admin, topic)));
     PartitionOffsets ends = PartitionOffsets.ask(admin, partitions, OffsetSpec.latest());
+    Map<TopicPartition, Long> positions =
+        new HashMap<>(
+            PartitionOffsets.ask(admin, ends.known().keySet(), OffsetSpec.earliest()).known());
+    committed.forEach(
+        (partition, offset) -> positions.merge(partition, offset.offset(), Math::max));
+    Set<TopicPartition> drained =
+        TransactionMarkers.withoutRecords(connection, positions, ends.known());
 
-    long totalLag = 0;
+    GroupLag total = GroupLag.ZERO;
     ArrayNode rows = Output.array();
     Table table = new Table("TOPIC", "PARTITION", "COMMITTED", "END", "LAG", "MEMBER", "HOST");
     for (TopicPartition partition : partitions) {
       OffsetAndMetadata offset = committed.get(partition);
       Long end = ends.known().get(partition);
-      Long lag = offset == null || end == null ? null : Math.max(0, end - offset.offset());
-      totalLag += lag == null ? 0 : lag;
+      long unread =
+          end == null || drained.contains(partition)
+              ? 0
+              : Math.max(0, end - positions.getOrDefault(partition, 0L));
+      Long lag = end == null || (offset == null && unread > 0) ? null : unread;
+      total = total.plus(lag);
       MemberDescription owner = owners.get(partition);
       rows.addObject()
           .put("topic", partition.topic())
@@ -170,7 +188,7 @@ final class DescribeCommand implements Callable<Integer> {
           partition.partition(),
           offset == null ? "-" : offset.offset(),
           end == null ? "-" : end,
-          lag == null ? "-" : lag,
+          lag == null ? "unknown" : lag,
           owner == null ? "-" : owner.consumerId(),
           owner == null ? "-" : owner.host());
     }
@@ -181,9 +199,33 @@ final class DescribeCommand implements Callable<Integer> {
         .put("assignor", group.partitionAssignor())
         .put("coordinator", coordinator)
         .put("members", group.members().size())
-        .put("lag", totalLag);
+        .put("lag", total.total())
+        .put("knownLag", total.known())
+        .put("unknownLagPartitions", total.unknownPartitions());
     report.set("partitions", rows);
-    show(group.groupId(), report, "lag " + totalLag, table);
+    show(group.groupId(), report, describe(total), table);
     ends.tellMissing(output);
+  }
+
+  private static String describe(GroupLag lag) {
+    int unknown = lag.unknownPartitions();
+    if (unknown == 0) {
+      return "lag " + lag.known();
+    }
+    return "lag unknown in %d partition%s%s"
+        .formatted(
+            unknown, unknown == 1 ? "" : "s", lag.known() == 0 ? "" : ", at least " + lag.known());
+  }
+
+  /** Returns 0 for a topic that cannot be described; reading its offsets reports the reason. */
+  private static int partitionCount(Admin admin, String topic) {
+    try {
+      var described = admin.describeTopics(List.of(topic)).topicNameValues().get(topic);
+      return Failures.await(Objects.requireNonNull(described), "describe the topic")
+          .partitions()
+          .size();
+    } catch (CliException _) {
+      return 0;
+    }
   }
 }

@@ -7,30 +7,39 @@ import io.milena.http.Client;
 import io.milena.monitor.Backlog;
 import io.milena.monitor.Backlog.Place;
 import io.milena.monitor.GroupDiagnosis;
+import io.milena.monitor.GroupLag;
 import io.milena.monitor.Survey;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.resource.ResourceType;
 import org.jspecify.annotations.Nullable;
 
-/** A group, and how many offsets it is behind in the topics that are looked at. */
-record GroupRow(GroupStatus group, long lag) {
+/**
+ * A group in the topics that a view shows.
+ *
+ * @param group with the offsets of these topics only
+ * @param lag in offsets, including transaction markers; used for sorting
+ */
+record GroupRow(GroupStatus group, Predicate<String> topics, GroupLag lag) {
 
   private static final int TOPICS_MAX = 3;
 
-  static GroupRow of(Survey survey, GroupStatus group) {
-    return new GroupRow(group, survey.lag(group));
+  static GroupRow of(Survey survey, GroupStatus group, Predicate<String> topics) {
+    return new GroupRow(group.within(topics), topics, survey.lag(group, topics, Map.of()));
   }
 
   /** As a client may see it. */
   static GroupRow of(Survey survey, GroupStatus group, Client client) {
     return of(
         survey,
-        group.within(topic -> client.allows(AclOperation.DESCRIBE, ResourceType.TOPIC, topic)));
+        group,
+        (String topic) -> client.allows(AclOperation.DESCRIBE, ResourceType.TOPIC, topic));
   }
 
   String name() {
@@ -46,21 +55,29 @@ record GroupRow(GroupStatus group, long lag) {
   }
 
   private ObjectNode json(Observation observation, Map<Place, Backlog> backlogs) {
+    GroupLag exact = observation.survey().lag(group, topics, backlogs);
+    List<String> read =
+        Stream.concat(
+                group.offsets().keySet().stream(),
+                group.readers().keySet().stream().map(TopicPartition::topic))
+            .distinct()
+            .filter(topics)
+            .sorted()
+            .toList();
     ObjectNode json =
         Answers.object()
             .put("name", name())
             .put("protocol_type", group.protocolType())
             .put("state", group.state().protocolName())
             .put("members", group.members().size())
-            .put("lag", lag)
+            .put("lag", exact.total())
+            .put("known_lag", exact.known())
+            .put("unknown_lag_partitions", exact.unknownPartitions())
             .put("oldest_ms", oldestMs(GroupDiagnosis.places(group), backlogs))
-            .put("topics_count", group.offsets().size());
-    group.offsets().keySet().stream()
-        .sorted()
-        .limit(TOPICS_MAX)
-        .forEach(json.putArray("topics")::add);
+            .put("topics_count", read.size());
+    read.stream().limit(TOPICS_MAX).forEach(json.putArray("topics")::add);
     observation
-        .finding(group)
+        .finding(group, topics)
         .ifPresent(finding -> json.set("finding", FindingsView.json(finding)));
     return json;
   }

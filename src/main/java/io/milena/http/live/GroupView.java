@@ -13,7 +13,7 @@ import io.milena.http.HttpFailure;
 import io.milena.http.group.Groups;
 import io.milena.monitor.Backlog;
 import io.milena.monitor.Backlog.Place;
-import io.milena.monitor.GroupDiagnosis;
+import io.milena.monitor.GroupLag;
 import io.milena.monitor.NodeReport;
 import io.milena.monitor.Survey;
 import java.util.ArrayList;
@@ -52,14 +52,14 @@ record GroupView(Client client, String name, Paging<Reading> paging) implements 
       return Stream.ofNullable(committed).map(each -> new Place(partition, each.offset()));
     }
 
-    ObjectNode json(Map<Place, Backlog> backlogs) {
+    ObjectNode json(Survey survey, GroupStatus group, Map<Place, Backlog> backlogs) {
       return Answers.object()
           .put("topic", partition.topic())
           .put("partition", partition.partition())
           .put("offset", committed == null ? null : committed.offset())
           .put("committed_ms", committed == null ? null : committed.commitTimestampMs())
           .put("end_offset", led == null ? null : led.highWatermark())
-          .put("lag", lag())
+          .put("lag", survey.lag(group, partition, backlogs))
           .put("oldest_ms", GroupRow.oldestMs(place(), backlogs))
           .put("client_id", member == null ? null : member.clientId());
     }
@@ -85,7 +85,7 @@ record GroupView(Client client, String name, Paging<Reading> paging) implements 
         observation.backlogs(page.rows().stream().flatMap(Reading::place).toList());
     ObjectNode view = Answers.object();
     view.set("group", GroupRow.json(observation, List.of(row)).apply(row));
-    view.set("partitions", page.json(each -> each.json(backlogs)));
+    view.set("partitions", page.json(each -> each.json(survey, group, backlogs)));
     view.putArray("members").addAll(members(group, readings));
     ArrayNode rebalances = view.putArray("rebalances");
     group
@@ -113,19 +113,15 @@ record GroupView(Client client, String name, Paging<Reading> paging) implements 
 
   private List<Reading> readings(Survey survey, GroupStatus group) {
     Map<TopicPartition, MemberStatus> readers = group.readers();
-    return Stream.concat(
-            readers.keySet().stream(), GroupDiagnosis.places(group).map(Place::partition))
-        .distinct()
+    return GroupLag.partitions(group, survey.image()).stream()
         .filter(each -> client.allows(AclOperation.DESCRIBE, ResourceType.TOPIC, each.topic()))
         .sorted(Groups.ORDER)
-        .map(each -> {
-          Map<Integer, CommittedOffset> offsets = group.offsets().get(each.topic());
-          return new Reading(
-              each,
-              offsets == null ? null : offsets.get(each.partition()),
-              survey.partition(each.topic(), each.partition()),
-              readers.get(each));
-        })
+        .map(each ->
+            new Reading(
+                each,
+                group.committed(each),
+                survey.partition(each.topic(), each.partition()),
+                readers.get(each)))
         .toList();
   }
 

@@ -19,7 +19,9 @@ record GroupsView(Client client, Paging<GroupRow> paging) implements View {
           "name", BY_NAME,
           "state", Comparator.comparing(row -> row.group().state()),
           "members", Comparator.comparingInt(row -> row.group().members().size()),
-          "lag", Comparator.comparingLong(GroupRow::lag));
+          "lag",
+              Comparator.<GroupRow>comparingLong(row -> row.lag().known())
+                  .thenComparingInt(row -> row.lag().unknownPartitions()));
 
   GroupsView(Exchange exchange) {
     this(exchange.client(), Paging.of(exchange, BY_NAME, COLUMNS));

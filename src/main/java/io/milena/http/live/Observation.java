@@ -18,12 +18,12 @@ import io.milena.wire.report.ReportClient;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -54,12 +54,15 @@ final class Observation implements AutoCloseable {
   private @Nullable List<Finding> findings;
 
   /** A batch keeps its time: that is read once, and remembered while each survey asks for it. */
-  private Carried<Place, Backlog> backlogs = new Carried<>(Map.of());
+  private Carried<Place, Measured> backlogs = new Carried<>(Map.of());
 
   private int agesRead;
 
   /** By title, of findings that have no time of their own. */
   private Carried<String, Long> firstSeenMs = new Carried<>(Map.of());
+
+  /** A backlog, and the lag in offsets when it was requested. */
+  private record Measured(Backlog backlog, long offsets) {}
 
   /** What was needed for the last survey, and is for this one. */
   private record Carried<K, V>(Map<K, V> last, Map<K, V> now) {
@@ -131,32 +134,34 @@ final class Observation implements AutoCloseable {
    */
   Map<Place, Backlog> backlogs(List<Place> places) {
     Map<Place, Backlog> found = new HashMap<>();
-    Set<Place> unknown = new HashSet<>();
+    Map<Place, Long> unknown = new HashMap<>();
     for (Place place : places) {
       NodeReport.Partition led =
           survey.partition(place.partition().topic(), place.partition().partition());
       if (led == null || led.lag(place.committed()) == 0) {
         continue;
       }
-      Backlog known = backlogs.get(place);
+      Measured known = backlogs.get(place);
       if (known != null && isCurrent(known, place, led)) {
-        found.put(place, known);
+        found.put(place, known.backlog());
       } else if (agesRead++ < AGES_READ_MAX) {
-        unknown.add(place);
+        unknown.put(place, led.lag(place.committed()));
       }
     }
     if (!unknown.isEmpty()) {
-      Map<Place, Backlog> read = client.backlogs(unknown);
-      backlogs.now().putAll(read);
+      Map<Place, Backlog> read = client.backlogs(unknown.keySet());
+      read.forEach((place, backlog) ->
+          backlogs.now().put(place, new Measured(backlog, unknown.getOrDefault(place, 0L))));
       found.putAll(read);
     }
     return found;
   }
 
   /** Whether the oldest batch that waits is still the same. */
-  private static boolean isCurrent(Backlog known, Place place, NodeReport.Partition led) {
-    return known.records() == led.lag(place.committed())
-        || (known.oldestMs() != Backlog.NONE && place.committed() >= led.logStartOffset());
+  private static boolean isCurrent(Measured known, Place place, NodeReport.Partition led) {
+    return known.offsets() == led.lag(place.committed())
+        || (known.backlog().oldestMs() != Backlog.NONE
+            && place.committed() >= led.logStartOffset());
   }
 
   PartitionDiagnosis partitions() {
@@ -165,8 +170,8 @@ final class Observation implements AutoCloseable {
   }
 
   /** What is the matter with a group. */
-  Optional<Finding> finding(GroupStatus group) {
-    return new GroupDiagnosis(survey, standstills, this::backlogs).of(group);
+  Optional<Finding> finding(GroupStatus group, Predicate<String> topics) {
+    return new GroupDiagnosis(survey, standstills, this::backlogs).of(group, topics);
   }
 
   /**
@@ -192,7 +197,7 @@ final class Observation implements AutoCloseable {
       }
       all.addAll(partitions().findings(survey.image().topicsByName().values(), times));
       transactions().forEach(all::add);
-      survey.groups().forEach(group -> finding(group).ifPresent(all::add));
+      survey.groups().forEach(group -> finding(group, _ -> true).ifPresent(all::add));
       findings = dated(all.stream());
     }
     return findings;

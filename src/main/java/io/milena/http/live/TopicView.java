@@ -84,11 +84,13 @@ record TopicView(Client client, String name, Paging<PartitionImage> paging) impl
             .survey()
             .groups()
             .filter(group ->
-                group.offsets().containsKey(name)
+                (group.offsets().containsKey(name)
+                        || group.readers().keySet().stream()
+                            .anyMatch(each -> each.topic().equals(name)))
                     && client.allows(AclOperation.DESCRIBE, ResourceType.GROUP, group.groupId()))
             .sorted(Comparator.comparing(GroupStatus::groupId))
             .limit(LISTED_MAX)
-            .map(group -> GroupRow.of(observation.survey(), group.within(name::equals)))
+            .map(group -> GroupRow.of(observation.survey(), group, name::equals))
             .toList();
     return rows.stream().map(GroupRow.json(observation, rows)).toList();
   }

@@ -1,9 +1,11 @@
 package io.milena.http.metrics;
 
+import io.milena.group.GroupStatus;
 import io.milena.http.HttpNode;
 import io.milena.http.group.Groups;
 import io.milena.monitor.Backlog;
 import io.milena.monitor.Backlog.Place;
+import io.milena.monitor.GroupLag;
 import io.milena.wire.report.ReportClient;
 import io.prometheus.metrics.model.registry.MultiCollector;
 import io.prometheus.metrics.model.snapshots.Labels;
@@ -14,6 +16,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -45,6 +48,10 @@ final class GroupLags implements MultiCollector {
   private final AtomicBoolean refreshing = new AtomicBoolean();
   private volatile Map<String, Integer> groupsByState = Map.of();
   private volatile Map<Reading, Lag> lags = Map.of();
+
+  /** The partitions that count toward the lag of each group. */
+  private volatile Map<String, Set<TopicPartition>> partitionsByGroup = Map.of();
+
   private volatile long refreshedNanos;
 
   private record Reading(String group, TopicPartition partition) {}
@@ -106,7 +113,9 @@ final class GroupLags implements MultiCollector {
         .thenAcceptAsync(
             places -> {
               try (ReportClient leaders = node.reporter().client(node.nodes())) {
-                learn(measured, places, leaders.backlogs(new HashSet<>(places.values())));
+                Set<Reading> uncommitted = addUncommitted(measured, places);
+                Map<Place, Backlog> backlogs = leaders.backlogs(new HashSet<>(places.values()));
+                learn(measured, places, uncommitted, backlogs);
               }
             },
             task -> Thread.ofVirtual().name("milena-http-lags").start(task));
@@ -136,8 +145,33 @@ final class GroupLags implements MultiCollector {
         });
   }
 
+  /** Adds the partitions without a committed offset, at offset 0, and returns them. */
+  private Set<Reading> addUncommitted(List<String> measured, Map<Reading, Place> places) {
+    Set<String> wanted = new HashSet<>(measured);
+    Map<String, Set<TopicPartition>> partitions = new HashMap<>();
+    Set<Reading> uncommitted = new HashSet<>();
+    for (GroupStatus group : node.reporter().groups()) {
+      if (wanted.contains(group.groupId())) {
+        Set<TopicPartition> counted = GroupLag.partitions(group, node.metadata().image());
+        partitions.put(group.groupId(), counted);
+        for (TopicPartition partition : counted) {
+          Reading reading = new Reading(group.groupId(), partition);
+          if (group.committed(partition) == null
+              && places.putIfAbsent(reading, new Place(partition, 0)) == null) {
+            uncommitted.add(reading);
+          }
+        }
+      }
+    }
+    partitionsByGroup = partitions;
+    return uncommitted;
+  }
+
   private void learn(
-      List<String> measured, Map<Reading, Place> places, Map<Place, Backlog> backlogs) {
+      List<String> measured,
+      Map<Reading, Place> places,
+      Set<Reading> uncommitted,
+      Map<Place, Backlog> backlogs) {
     long now = node.clock().monotonicNanos();
     HashSet<String> present = new HashSet<>(measured);
     Map<Reading, Lag> learnt = new HashMap<>();
@@ -148,7 +182,9 @@ final class GroupLags implements MultiCollector {
     });
     places.forEach((reading, place) -> {
       Backlog backlog = backlogs.get(place);
-      if (backlog != null) {
+      if (backlog != null && backlog.records() > 0 && uncommitted.contains(reading)) {
+        learnt.remove(reading);
+      } else if (backlog != null) {
         learnt.put(reading, new Lag(backlog, now));
       }
     });
@@ -178,9 +214,23 @@ final class GroupLags implements MultiCollector {
                 "partition",
                 Integer.toString(reading.partition().partition()));
         records.add(lag.backlog().records(), labels);
-        seconds.add(lag.backlog().ageSeconds(nowMs), labels);
+        Double age = lag.backlog().ageSeconds(nowMs);
+        if (age != null) {
+          seconds.add(age, labels);
+        }
       }
     });
-    return MetricSnapshots.of(states.gauge(), records.gauge(), seconds.gauge());
+    Samples unknown =
+        new Samples(
+            "milena_group_lag_unknown_partitions",
+            "Partitions of a group whose lag is unknown: no committed offset, or no leader");
+    partitionsByGroup.forEach((group, partitions) ->
+        unknown.add(
+            partitions.stream()
+                .map(partition -> lags.get(new Reading(group, partition)))
+                .filter(lag -> lag == null || !lag.isKept(nowNanos))
+                .count(),
+            Labels.of("group", group)));
+    return MetricSnapshots.of(states.gauge(), records.gauge(), seconds.gauge(), unknown.gauge());
   }
 }

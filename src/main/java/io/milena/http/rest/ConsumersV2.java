@@ -23,8 +23,6 @@ import io.milena.http.schema.RecordDecoder;
 import io.milena.http.stream.Feed;
 import io.milena.http.stream.Feeds;
 import io.milena.metadata.image.TopicImage;
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
@@ -225,11 +223,13 @@ public final class ConsumersV2 {
         TopicsV2.TYPE,
         Answers.object()
             .put("instance_id", name)
-            .put("base_uri", origin + "/consumers/" + inUrl(group) + "/instances/" + inUrl(name)));
-  }
-
-  private static String inUrl(String name) {
-    return URLEncoder.encode(name, StandardCharsets.UTF_8).replace("+", "%20");
+            .put(
+                "base_uri",
+                origin
+                    + "/consumers/"
+                    + ResourcesV3.segment(group)
+                    + "/instances/"
+                    + ResourcesV3.segment(name)));
   }
 
   /** As the REST Proxy has it: too much is as much as there may be, and -1 the default. */

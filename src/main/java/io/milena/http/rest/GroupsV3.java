@@ -1,5 +1,7 @@
 package io.milena.http.rest;
 
+import static io.milena.http.rest.ResourcesV3.segment;
+
 import akka.http.javadsl.model.HttpResponse;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.milena.http.Answers;
@@ -10,6 +12,10 @@ import io.milena.http.HttpNode;
 import io.milena.http.PartitionOffsets;
 import io.milena.http.group.Groups;
 import io.milena.metadata.image.TopicImage;
+import io.milena.monitor.Backlog;
+import io.milena.monitor.Backlog.Place;
+import io.milena.monitor.GroupLag;
+import io.milena.wire.report.ReportClient;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -21,8 +27,10 @@ import org.apache.kafka.clients.consumer.internals.ConsumerProtocol;
 import org.apache.kafka.common.GroupState;
 import org.apache.kafka.common.GroupType;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.message.DescribeGroupsResponseData.DescribedGroup;
 import org.apache.kafka.common.message.DescribeGroupsResponseData.DescribedGroupMember;
+import org.apache.kafka.common.resource.ResourceType;
 import org.jspecify.annotations.Nullable;
 
 /** Version 3: consumer groups, their members, and how far they are behind. */
@@ -64,7 +72,11 @@ public final class GroupsV3 {
   }
 
   private static String path(String group) {
-    return "/consumer-groups/" + group;
+    return "/consumer-groups/" + segment(group);
+  }
+
+  private static String path(String group, String member) {
+    return path(group) + "/consumers/" + segment(member);
   }
 
   private CompletionStage<HttpResponse> list(Exchange exchange) {
@@ -104,7 +116,7 @@ public final class GroupsV3 {
     String id = group.groupId();
     ObjectNode answer =
         resources
-            .resource("KafkaConsumerGroup", path(id), "consumer-group=" + id)
+            .resource("KafkaConsumerGroup", path(id), "consumer-group=" + segment(id))
             .put("consumer_group_id", id)
             .put("is_simple", group.protocolType().isEmpty())
             .put("partition_assignor", group.protocolData())
@@ -152,11 +164,13 @@ public final class GroupsV3 {
 
   private static ObjectNode consumer(
       ResourcesV3 resources, String group, DescribedGroupMember member) {
-    String path = path(group) + "/consumers/" + member.memberId();
+    String path = path(group, member.memberId());
     ObjectNode answer =
         resources
             .resource(
-                "KafkaConsumer", path, "consumer-group=" + group + "/consumer=" + member.memberId())
+                "KafkaConsumer",
+                path,
+                "consumer-group=" + segment(group) + "/consumer=" + segment(member.memberId()))
             .put("consumer_group_id", group)
             .put("consumer_id", member.memberId())
             .put("instance_id", member.groupInstanceId())
@@ -171,7 +185,7 @@ public final class GroupsV3 {
     return described(exchange)
         .thenApply(described -> {
           DescribedGroupMember member = member(exchange, described);
-          String path = path(group) + "/consumers/" + member.memberId() + "/assignments";
+          String path = path(group, member.memberId()) + "/assignments";
           return resources.list(
               "KafkaConsumerAssignmentList",
               path,
@@ -199,14 +213,15 @@ public final class GroupsV3 {
 
   private static ObjectNode assignment(
       ResourcesV3 resources, String group, String member, TopicPartition partition) {
-    String place = "%s/partitions/%d".formatted(partition.topic(), partition.partition());
+    String place = "%s/partitions/%d".formatted(segment(partition.topic()), partition.partition());
     ObjectNode answer =
         resources
             .resource(
                 "KafkaConsumerAssignment",
-                "%s/consumers/%s/assignments/%s".formatted(path(group), member, place),
+                path(group, member) + "/assignments/" + place,
                 "consumer-group=%s/consumer=%s/assignment=%s/partition=%d"
-                    .formatted(group, member, partition.topic(), partition.partition()))
+                    .formatted(
+                        segment(group), segment(member), partition.topic(), partition.partition()))
             .put("consumer_group_id", group)
             .put("consumer_id", member)
             .put("topic_name", partition.topic())
@@ -227,42 +242,71 @@ public final class GroupsV3 {
    * How far a group is behind in a partition.
    *
    * @param member that reads it; null when nobody does
+   * @param committed null if the group has no committed offset
+   * @param lag null if it is {@linkplain GroupLag unknown}
    */
   private record Lag(
-      TopicPartition partition, @Nullable DescribedGroupMember member, long committed, long end) {
-
-    long lag() {
-      return Math.max(0, end - committed);
-    }
-  }
+      TopicPartition partition,
+      @Nullable DescribedGroupMember member,
+      @Nullable Long committed,
+      long end,
+      @Nullable Long lag) {}
 
   private CompletionStage<List<Lag>> lagsOf(Exchange exchange) {
     return described(exchange)
         .thenCombine(new Groups(exchange.apis()).committed(groupOf(exchange), null), Map::entry)
-        .thenCompose(known -> {
-          List<TopicPartition> there =
-              known.getValue().keySet().stream().filter(this::isThere).toList();
-          return new PartitionOffsets(exchange.apis())
-              .at(there, PartitionOffsets.LATEST, false)
-              .thenApply(ends -> {
-                Map<TopicPartition, DescribedGroupMember> readers = new HashMap<>();
-                known
-                    .getKey()
-                    .members()
-                    .forEach(member ->
-                        assigned(known.getKey(), member)
-                            .forEach(each -> readers.put(each, member)));
-                List<Lag> lags = new ArrayList<>();
-                for (TopicPartition each : there) {
-                  Groups.Committed committed = known.getValue().get(each);
-                  Long end = ends.get(each);
-                  if (committed != null && end != null) {
-                    lags.add(new Lag(each, readers.get(each), committed.offset(), end));
-                  }
-                }
-                return lags;
-              });
-        });
+        .thenCompose(known -> lagsOf(exchange, known.getKey(), known.getValue()));
+  }
+
+  private CompletionStage<List<Lag>> lagsOf(
+      Exchange exchange, DescribedGroup group, Map<TopicPartition, Groups.Committed> offsets) {
+    Map<TopicPartition, DescribedGroupMember> readers = new HashMap<>();
+    group
+        .members()
+        .forEach(member -> assigned(group, member).forEach(each -> readers.put(each, member)));
+    List<Place> places =
+        GroupLag.partitions(
+                group.protocolType(),
+                readers.keySet(),
+                offsets.keySet(),
+                topic -> GroupLag.partitionCount(node.metadata().image(), topic))
+            .stream()
+            .filter(each ->
+                isThere(each)
+                    && exchange
+                        .client()
+                        .allows(AclOperation.DESCRIBE, ResourceType.TOPIC, each.topic()))
+            .sorted(Groups.ORDER)
+            .map(each ->
+                new Place(each, offsets.getOrDefault(each, new Groups.Committed(0, "")).offset()))
+            .toList();
+    return new PartitionOffsets(exchange.apis())
+        .at(places.stream().map(Place::partition).toList(), PartitionOffsets.LATEST, false)
+        .thenApplyAsync(
+            ends -> {
+              Map<Place, Backlog> backlogs;
+              try (ReportClient leaders = node.reporter().client(node.nodes())) {
+                backlogs = leaders.backlogs(places);
+              }
+              List<Lag> lags = new ArrayList<>();
+              for (Place place : places) {
+                TopicPartition partition = place.partition();
+                long end = ends.getOrDefault(partition, 0L);
+                Backlog backlog = backlogs.get(place);
+                long lag = Math.max(0, end - place.committed());
+                lag = backlog == null ? lag : Math.min(lag, backlog.records());
+                Long committed = offsets.containsKey(partition) ? place.committed() : null;
+                lags.add(
+                    new Lag(
+                        partition,
+                        readers.get(partition),
+                        committed,
+                        end,
+                        committed == null && lag > 0 ? null : lag));
+              }
+              return lags;
+            },
+            task -> Thread.ofVirtual().name("milena-http-lags").start(task));
   }
 
   private boolean isThere(TopicPartition partition) {
@@ -305,7 +349,7 @@ public final class GroupsV3 {
             "%s/lags/%s/partitions/%d"
                 .formatted(path(group), lag.partition().topic(), lag.partition().partition()),
             "consumer-group=%s/lag=%s/partition=%d"
-                .formatted(group, lag.partition().topic(), lag.partition().partition()))
+                .formatted(segment(group), lag.partition().topic(), lag.partition().partition()))
         .put("consumer_group_id", group)
         .put("topic_name", lag.partition().topic())
         .put("partition_id", lag.partition().partition())
@@ -315,6 +359,12 @@ public final class GroupsV3 {
         .put("current_offset", lag.committed())
         .put("log_end_offset", lag.end())
         .put("lag", lag.lag());
+  }
+
+  /** Ranks an unknown lag above zero and below any other. */
+  private static double rank(Lag each) {
+    Long lag = each.lag();
+    return lag == null ? 0.5 : lag;
   }
 
   private CompletionStage<HttpResponse> summary(Exchange exchange) {
@@ -327,13 +377,17 @@ public final class GroupsV3 {
                   .resource(
                       "KafkaConsumerGroupLagSummary",
                       path(group) + "/lag-summary",
-                      "consumer-group=" + group + "/lag-summary")
+                      "consumer-group=" + segment(group) + "/lag-summary")
                   .put("consumer_group_id", group);
           Lag most =
               lags.stream()
-                  .max(Comparator.comparingLong(Lag::lag))
+                  .max(Comparator.comparingDouble(GroupsV3::rank))
                   .orElseThrow(() ->
                       new HttpFailure(404, 404, "group " + group + " has committed nothing yet"));
+          GroupLag total = GroupLag.ZERO;
+          for (Lag each : lags) {
+            total = total.plus(each.lag());
+          }
           DescribedGroupMember member = most.member();
           answer
               .put("max_lag_consumer_id", member == null ? "" : member.memberId())
@@ -342,11 +396,11 @@ public final class GroupsV3 {
               .put("max_lag_topic_name", most.partition().topic())
               .put("max_lag_partition_id", most.partition().partition())
               .put("max_lag", most.lag())
-              .put("total_lag", lags.stream().mapToLong(Lag::lag).sum());
+              .put("total_lag", total.total())
+              .put("known_lag", total.known())
+              .put("unknown_lag_partitions", total.unknownPartitions());
           resources.related(
-              answer,
-              "max_lag_consumer",
-              path(group) + "/consumers/" + (member == null ? "" : member.memberId()));
+              answer, "max_lag_consumer", path(group, member == null ? "" : member.memberId()));
           resources.related(
               answer,
               "max_lag_partition",

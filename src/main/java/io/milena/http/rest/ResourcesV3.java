@@ -6,8 +6,8 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.milena.http.Answers;
 import io.milena.http.Exchange;
 import io.milena.http.HttpFailure;
-import java.net.URI;
-import java.net.URISyntaxException;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 
 /**
@@ -62,12 +62,16 @@ record ResourcesV3(String base, String clusterId) {
     return Answers.json(200, node);
   }
 
-  /** Groups and members may have names that a URL cannot have as they are. */
+  /** Percent-encodes a name for use as one segment of a path. */
+  static String segment(String name) {
+    // Clients would resolve the dots of "." and "..".
+    return name.matches("\\.\\.?")
+        ? name.replace(".", "%2E")
+        : URLEncoder.encode(name, StandardCharsets.UTF_8).replace("+", "%20");
+  }
+
+  /** The names in the path must have been encoded with {@link #segment}. */
   private String url(String path) {
-    try {
-      return base + new URI(null, null, path, null).toASCIIString();
-    } catch (URISyntaxException impossible) {
-      throw new IllegalArgumentException(path, impossible);
-    }
+    return base + path;
   }
 }

@@ -53,25 +53,22 @@ final class BacklogReader {
   private static Backlog read(ReplicaView view, Place place) {
     long next = Math.max(place.committed(), view.log().logStartOffset());
     long records = Math.max(0, view.highWatermark() - next);
-    return new Backlog(records, records == 0 ? Backlog.NONE : timestamp(view, next, place));
-  }
-
-  private static long timestamp(ReplicaView view, long next, Place place) {
     try {
-      FileRegion batch = view.log().read(next, BATCH_HEADER_BYTES, view.highWatermark(), false);
-      if (batch.sizeInBytes() < BATCH_HEADER_BYTES) {
-        return Backlog.NONE;
+      for (long offset = next; offset < view.highWatermark(); offset++) {
+        FileRegion batch = view.log().read(offset, BATCH_HEADER_BYTES, view.highWatermark(), false);
+        if (batch.sizeInBytes() < BATCH_HEADER_BYTES) {
+          return new Backlog(records, Backlog.NONE);
+        }
+        ByteBuffer header = RegionReader.read(batch).buffer();
+        if ((header.getShort(ATTRIBUTES_POSITION) & CONTROL_FLAG) == 0
+            || !Backlog.mayBeOnlyMarkers(records)) {
+          return new Backlog(records, header.getLong(MAX_TIMESTAMP_POSITION));
+        }
       }
-      ByteBuffer header = RegionReader.read(batch).buffer();
-      // Many clients commit the offset behind their last record, and stay before its marker for
-      // good.
-      boolean isLastMarker =
-          next + 1 == view.highWatermark()
-              && (header.getShort(ATTRIBUTES_POSITION) & CONTROL_FLAG) != 0;
-      return isLastMarker ? Backlog.NONE : header.getLong(MAX_TIMESTAMP_POSITION);
+      return new Backlog(0, Backlog.NONE);
     } catch (IOException gone) {
       LOG.debug("the age of {} at {} cannot be read: {}", place.partition(), next, gone.toString());
-      return Backlog.NONE;
+      return new Backlog(records, Backlog.NONE);
     }
   }
 }

@@ -1,6 +1,7 @@
 package io.milena.wire.report;
 
 import io.milena.common.Clock;
+import io.milena.group.GroupStatus;
 import io.milena.group.actor.GroupCoordinator;
 import io.milena.metadata.command.MetadataService;
 import io.milena.monitor.ChangeTimes;
@@ -129,6 +130,11 @@ public final class NodeReporter implements PrivateApi {
         lookup.traffic().uses(),
         groups.statuses(),
         groups.isLoading());
+  }
+
+  /** Returns the groups that this node coordinates. */
+  public List<GroupStatus> groups() {
+    return groups.statuses();
   }
 
   /** When nodes and replica sets became what they are. */
