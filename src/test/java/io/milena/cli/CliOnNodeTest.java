@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import io.milena.cli.schemas.Decoding;
 import io.milena.node.TestNode;
 import io.milena.wire.WireClient;
 import java.io.PrintWriter;
@@ -11,8 +12,11 @@ import java.io.StringWriter;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.JoinGroupRequestData;
 import org.apache.kafka.common.message.JoinGroupResponseData;
 import org.apache.kafka.common.message.SyncGroupRequestData;
@@ -231,5 +235,45 @@ class CliOnNodeTest {
                     Stream.of(arguments.replace("LINES", lines.toString()).split(" ", -1)),
                     Stream.of("--bootstrap", node.bootstrap()))
                 .toArray(String[]::new));
+  }
+
+  @Test
+  void durationsHaveUnits() {
+    assertThat(run("topics create timed --config retention.ms=3d --timeout 1m"))
+        .isEqualTo(ExitCode.OK);
+    assertThat(run("topics alter timed --config segment.ms=1h30m")).isEqualTo(ExitCode.OK);
+    assertThat(run("topics alter timed --config segment.ms=1month")).isEqualTo(ExitCode.USAGE);
+    assertThat(run("topics describe timed")).isEqualTo(ExitCode.OK);
+    assertThat(out.toString())
+        .contains("retention.ms=259200000 (3d)", "segment.ms=5400000 (1h30m)");
+  }
+
+  @Test
+  void decimalsAndBinaryKeysAreProducedAndDecodedAsNumbers() throws Exception {
+    Path schema =
+        Files.writeString(
+            directory.resolve("price.avsc"),
+            "{\"type\":\"bytes\",\"logicalType\":\"decimal\",\"precision\":9,\"scale\":2}");
+    Path input = Files.writeString(directory.resolve("prices"), "42:12.5\n");
+    assertThat(run("topics create prices --partitions 1")).isEqualTo(ExitCode.OK);
+    assertThat(
+            run(
+                "produce prices %s -K : --key-serializer long --schema %s"
+                    .formatted(input, schema)))
+        .isEqualTo(ExitCode.OK);
+    assertThat(err.toString()).doesNotContain("plain text");
+
+    Connection connection = new Connection();
+    connection.bootstrap(node.bootstrap());
+    try (var consumer = node.bytesConsumer(Map.of("auto.offset.reset", "earliest"))) {
+      consumer.assign(List.of(new TopicPartition("prices", 0)));
+      var record = consumer.poll(Duration.ofMinutes(1)).iterator().next();
+      assertThat(record.key()).containsExactly(0, 0, 0, 0, 0, 0, 0, 42);
+      assertThat(new Decoding(connection, "prices", _ -> {}).csvRow(record))
+          .endsWith(",42,12.50,,long,schema\r\n");
+    }
+
+    assertThat(run("produce prices LINES")).isEqualTo(ExitCode.OK);
+    assertThat(err.toString()).contains("prices-value has a schema", "sent as plain text");
   }
 }

@@ -60,7 +60,16 @@ class BrowsingTest {
     HttpClients.until(() -> admin.describeCluster().nodes().get().size() == 2, "both are there");
     admin
         .createTopics(
-            Stream.of("mixed", "timed", "long", "dead", "origin", "encoded", "wide")
+            Stream.of(
+                    "mixed",
+                    "timed",
+                    "long",
+                    "dead",
+                    "origin",
+                    "encoded",
+                    "wide",
+                    "typed",
+                    "outcomes")
                 .map(name ->
                     new NewTopic(name, Map.of(0, List.of(1), 1, List.of(2)))
                         .configs(Map.of("retention.ms", "-1")))
@@ -304,5 +313,72 @@ class BrowsingTest {
     List<JsonNode> twice = all("dead");
     twice.forEach(record -> ((ObjectNode) record).remove(List.of("offset", "timestamp")));
     assertThat(twice.subList(0, 3)).isEqualTo(twice.subList(3, 6));
+  }
+
+  private static JsonNode produce(String topic, String record) throws Exception {
+    String cluster = json(http.get("/session")).path("cluster_id").asText();
+    String records = "/v3/clusters/%s/topics/%s/records".formatted(cluster, topic);
+    return json(http.send("POST", records, "application/json", record));
+  }
+
+  @Test
+  void logicalTypesAndBinaryNumbersAreWrittenShownSearchedAndExported() throws Exception {
+    String schema =
+        """
+        {"type":"record","name":"Order","fields":[{"name":"total","type":
+          ["null",{"type":"bytes","logicalType":"decimal","precision":10,"scale":2}]}]}\
+        """;
+    String record =
+        """
+        {"partition_id": 1, "key": {"serializer": "long", "data": "42"},
+         "value": {"type": "AVRO", "serializer": "schema", "schema": %s, "data": {"total": 12.5}}}\
+        """;
+    assertThat(
+            produce("typed", record.formatted(Answers.JSON.writeValueAsString(schema)))
+                .path("error_code")
+                .asInt())
+        .isEqualTo(200);
+
+    JsonNode stored = all("typed&keyDeserializer=hex&valueDeserializer=hex").getFirst();
+    assertThat(stored.path("key").asText()).isEqualTo("000000000000002a");
+    assertThat(stored.path("value").asText()).endsWith("020404e2");
+    assertThat(all("typed&decode=true&key=42&field=total%3E12.49"))
+        .singleElement()
+        .asString()
+        .contains("\"key\":\"42\",\"keyFormat\":\"long\",\"value\":\"{\\\"total\\\":12.50}\"");
+    assertThat(all("typed&key=42")).hasSize(1);
+    assertThat(all("typed&keyDeserializer=int").getFirst().path("keyError").asText())
+        .contains("needs 4 bytes");
+    assertThat(http.get("/records?topic=typed&keyDeserializer=lung").statusCode()).isEqualTo(400);
+    assertThat(
+            http.get("/stream?topics=typed&from=earliest&follow=false&decode=true&as=csv").body())
+        .matches(
+            "topic,partition,.*\r\n"
+                + "typed,1,0,\\S+Z,42,\"\\{\"\"total\"\":12.50}\",,long,schema\r\n");
+  }
+
+  @Test
+  void abortedAndPendingRecordsAreMarked() throws Exception {
+    try (var transactional = node.producer(Map.of("transactional.id", "outcomes"))) {
+      transactional.initTransactions();
+      for (String outcome : List.of("aborted", "committed", "pending")) {
+        transactional.beginTransaction();
+        for (int partition : List.of(0, 1)) {
+          transactional.send(new ProducerRecord<>("outcomes", partition, null, outcome)).get();
+          send("outcomes", partition, 1, Utils.utf8("plain"));
+        }
+        if (outcome.equals("aborted")) {
+          transactional.abortTransaction();
+        } else if (outcome.equals("committed")) {
+          transactional.commitTransaction();
+        }
+      }
+      assertThat(all("outcomes"))
+          .hasSize(12)
+          .allSatisfy(record ->
+              assertThat(record.path("transaction").asText())
+                  .isEqualTo(record.path("value").asText().replaceAll("plain|committed", "")));
+      transactional.abortTransaction();
+    }
   }
 }

@@ -7,6 +7,8 @@ import io.milena.cli.Failures;
 import io.milena.cli.Output;
 import io.milena.cli.StartOffsetConverter;
 import io.milena.cli.schemas.Decoding;
+import io.milena.notation.CsvRecord;
+import io.milena.notation.DataFormat;
 import io.milena.notation.StartOffset;
 import java.io.BufferedOutputStream;
 import java.io.FileDescriptor;
@@ -17,6 +19,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -24,6 +27,7 @@ import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.WakeupException;
+import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -48,6 +52,8 @@ import picocli.CommandLine.Parameters;
       "  bin/milena consume orders --offset -10 --partition 0",
       "  bin/milena consume orders --offset 2026-11-21T09:30:00Z --output json",
       "  bin/milena consume orders --offset -15m --format '%%p/%%o %%k: %%s\\n'",
+      "  bin/milena consume counts --show key --key-deserializer long --value-deserializer double",
+      "  bin/milena consume orders --offset -3d --csv > orders.csv",
       "  bin/milena consume orders --group billing --follow",
       "",
       "--format knows %%t topic, %%p partition, %%o offset, %%T timestamp, %%I timestamp (ISO),",
@@ -173,7 +179,7 @@ public final class ConsumeCommand implements Callable<Integer> {
 
   @Option(
       names = "--raw",
-      description = "Print keys and values that name a schema as they are, not as JSON.")
+      description = "Print keys and values byte for byte, without a deserializer.")
   private boolean isRaw;
 
   @Option(
@@ -181,6 +187,23 @@ public final class ConsumeCommand implements Callable<Integer> {
       description =
           "Decode them with --output json, too, which otherwise has the bytes for a copy.")
   private boolean isDecoded;
+
+  @Option(
+      names = "--key-deserializer",
+      paramLabel = "FORMAT",
+      description =
+          "How keys are decoded: ${COMPLETION-CANDIDATES}. Default: auto, which uses the schema"
+              + " that a key names and recognizes binary integers.")
+  private @Nullable DataFormat keyFormat;
+
+  @Option(
+      names = "--value-deserializer",
+      paramLabel = "FORMAT",
+      description = "The same for values.")
+  private @Nullable DataFormat valueFormat;
+
+  @Option(names = "--csv", description = "Print CSV with a header row. Timestamps are in UTC.")
+  private boolean isCsv;
 
   @Mixin private Output output = new Output();
   @Mixin private Connection connection = new Connection();
@@ -199,6 +222,10 @@ public final class ConsumeCommand implements Callable<Integer> {
     try (KafkaConsumer<byte[], byte[]> consumer = connection.consumer(settings(start))) {
       Thread interrupt = new Thread(() -> interrupt(consumer, isDone), "interrupt");
       Runtime.getRuntime().addShutdownHook(interrupt);
+      if (isCsv) {
+        out.write(Utils.utf8(CsvRecord.HEADER));
+        out.flush();
+      }
       ConsumeLoop loop =
           new ConsumeLoop(
               consumer, connection, format, out, output::warning, count, isFollowing || isTail);
@@ -254,6 +281,11 @@ public final class ConsumeCommand implements Callable<Integer> {
       throw CliException.usage(
           "--format goes alone: not with --output json, --show, --key-separator");
     }
+    if (isCsv
+        && (template != null || output.isJson() || keySeparator != null || !shown.isEmpty())) {
+      throw CliException.usage(
+          "--csv cannot be combined with --output json, --format, --show or --key-separator");
+    }
     if (group == null) {
       return;
     }
@@ -269,13 +301,24 @@ public final class ConsumeCommand implements Callable<Integer> {
   }
 
   private RecordFormat decoding(RecordFormat format) {
-    if (isRaw && isDecoded) {
-      throw CliException.usage("--raw does not go with --decode");
+    if (isRaw && (isDecoded || keyFormat != null || valueFormat != null)) {
+      throw CliException.usage("--raw does not go with --decode or a deserializer");
     }
-    if (isRaw || (output.isJson() && !isDecoded)) {
+    DataFormat fallback =
+        isRaw || (output.isJson() && !isDecoded) ? DataFormat.STRING : DataFormat.AUTO;
+    // A guess about keys that are not printed would only cause a confusing warning.
+    boolean printsKeys =
+        isCsv || output.isJson() || template != null || keySeparator != null || !shown.isEmpty();
+    DataFormat keys =
+        printsKeys ? Objects.requireNonNullElse(keyFormat, fallback) : DataFormat.STRING;
+    DataFormat values = Objects.requireNonNullElse(valueFormat, fallback);
+    if (keys == DataFormat.STRING && values == DataFormat.STRING && !isCsv) {
       return format;
     }
-    Decoding decoding = new Decoding(connection, topic, output::warning);
+    Decoding decoding = new Decoding(connection, topic, keys, values, output::warning);
+    if (isCsv) {
+      return (record, out) -> out.write(Utils.utf8(decoding.csvRow(record)));
+    }
     return (record, out) -> format.write(decoding.apply(record), out);
   }
 

@@ -159,7 +159,8 @@ public final class ProduceCommand implements Callable<Integer> {
       Thread flush = new Thread(producer::flush, "flush");
       Runtime.getRuntime().addShutdownHook(flush);
       PartitionsToWrite.require(producer, connection, topic, partition, output::warning);
-      UnaryOperator<ProducerRecord<byte[], byte[]>> encoder = schemas.encoder(connection, topic);
+      UnaryOperator<ProducerRecord<byte[], byte[]>> encoder =
+          schemas.encoder(connection, topic, input == InputForm.TEXT ? output::warning : _ -> {});
       for (String file : files) {
         send(producer, encoder, file);
       }

@@ -3,6 +3,9 @@ package io.milena.cli.schemas;
 import io.milena.cli.CliException;
 import io.milena.cli.Connection;
 import io.milena.metadata.config.SubjectStrategy;
+import io.milena.notation.CsvRecord;
+import io.milena.notation.DataFormat;
+import io.milena.notation.InputException;
 import io.milena.schema.payload.Codec;
 import io.milena.schema.payload.Envelope;
 import io.milena.schema.payload.InvalidPayloadException;
@@ -15,13 +18,14 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Turns keys and values that name a schema into JSON. All else stays as it is; the registry is
- * asked once for each schema.
+ * Turns keys and values into text by the chosen deserializers. Data that they cannot decode stays
+ * as it is. Each schema is fetched from the registry once.
  */
 public final class Decoding implements UnaryOperator<ConsumerRecord<byte[], byte[]>> {
 
@@ -33,13 +37,25 @@ public final class Decoding implements UnaryOperator<ConsumerRecord<byte[], byte
 
   private final RegistryClient registry;
   private final Consumer<String> warnings;
-  private final Part keys = new Part(true);
-  private final Part values = new Part(false);
+  private final Part keys;
+  private final Part values;
 
   /**
    * @param warnings told of the first key and the first value that cannot be decoded
    */
   public Decoding(Connection connection, String topic, Consumer<String> warnings) {
+    this(connection, topic, DataFormat.AUTO, DataFormat.AUTO, warnings);
+  }
+
+  /** Creates a decoding with the given deserializers. */
+  public Decoding(
+      Connection connection,
+      String topic,
+      DataFormat keyFormat,
+      DataFormat valueFormat,
+      Consumer<String> warnings) {
+    this.keys = new Part(true, keyFormat);
+    this.values = new Part(false, valueFormat);
     this.registry = new RegistryClient(connection, topic);
     this.warnings = warnings;
   }
@@ -61,33 +77,87 @@ public final class Decoding implements UnaryOperator<ConsumerRecord<byte[], byte
         record.leaderEpoch());
   }
 
+  /** Returns a record as a row of CSV. */
+  public String csvRow(ConsumerRecord<byte[], byte[]> record) {
+    Header[] headers = record.headers().toArray();
+    return CsvRecord.row(
+        new TopicPartition(record.topic(), record.partition()),
+        record.offset(),
+        record.timestamp(),
+        keys.cell(record.key(), headers),
+        values.cell(record.value(), headers),
+        headers);
+  }
+
+  private record Decoded(String text, DataFormat format) {}
+
   private final class Part {
     private final boolean isKey;
     private final Map<String, Codec> codecs = new HashMap<>();
     private final Set<String> missed = new HashSet<>();
-    private boolean hasWarned;
+    private final DataFormat format;
+    private final Set<String> warned = new HashSet<>();
 
-    Part(boolean isKey) {
+    Part(boolean isKey, DataFormat format) {
       this.isKey = isKey;
+      this.format = format;
     }
 
     byte @Nullable [] decode(byte @Nullable [] bytes, Header[] headers) {
+      Decoded decoded = text(bytes, headers);
+      return decoded == null ? bytes : Utils.utf8(decoded.text());
+    }
+
+    CsvRecord.Cell cell(byte @Nullable [] bytes, Header[] headers) {
+      Decoded decoded = text(bytes, headers);
+      return decoded == null
+          ? CsvRecord.Cell.of(Utils.wrapNullable(bytes), null)
+          : new CsvRecord.Cell(decoded.text(), decoded.format().toString());
+    }
+
+    private @Nullable Decoded text(byte @Nullable [] bytes, Header[] headers) {
+      if (bytes == null || format == DataFormat.STRING) {
+        return null;
+      }
+      ByteBuffer data = ByteBuffer.wrap(bytes);
+      DataFormat plain = format == DataFormat.AUTO ? DataFormat.guess(data) : format;
       Envelope envelope =
-          bytes == null ? null : Envelope.of(ByteBuffer.wrap(bytes), headers, isKey).orElse(null);
-      if (envelope == null || (envelope.guid() == null && envelope.id() <= 0)) {
-        return bytes;
+          format.usesSchemas() ? Envelope.of(data, headers, isKey).orElse(null) : null;
+      if (envelope != null && (envelope.guid() != null || envelope.id() > 0)) {
+        try {
+          Codec codec = codecs.computeIfAbsent(envelope.schema(), _ -> fetch(envelope));
+          if (codec != null) {
+            return new Decoded(envelope.open(codec).json(), DataFormat.SCHEMA);
+          }
+        } catch (CliException | InvalidPayloadException failure) {
+          if (plain == null || plain == DataFormat.SCHEMA) {
+            warnOnce(
+                "undecoded",
+                "that seems to be of schema %s is printed as it is (%s); --raw tries none"
+                    .formatted(envelope.schema(), failure.getMessage()));
+          }
+        }
+      }
+      if (plain == null) {
+        return null;
+      }
+      if (format == DataFormat.AUTO) {
+        warnOnce(
+            "guessed",
+            "looks like a binary %s and is printed as a number; --%s-deserializer selects a format"
+                .formatted(plain, isKey ? "key" : "value"));
       }
       try {
-        Codec codec = codecs.computeIfAbsent(envelope.schema(), _ -> fetch(envelope));
-        return codec == null ? bytes : Utils.utf8(envelope.open(codec).json());
-      } catch (CliException | InvalidPayloadException failure) {
-        if (!hasWarned) {
-          hasWarned = true;
-          warnings.accept(
-              "a %s that seems to be of schema %s is printed as it is (%s); --raw tries none"
-                  .formatted(isKey ? "key" : "value", envelope.schema(), failure.getMessage()));
-        }
-        return bytes;
+        return new Decoded(plain.deserialize(data), plain);
+      } catch (InputException mismatch) {
+        warnOnce("undecoded", "is printed as it is: " + mismatch.getMessage());
+        return null;
+      }
+    }
+
+    private void warnOnce(String kind, String message) {
+      if (warned.add(kind)) {
+        warnings.accept((isKey ? "a key " : "a value ") + message);
       }
     }
 

@@ -4,6 +4,7 @@ import io.milena.cli.CliException;
 import io.milena.cli.Connection;
 import io.milena.cli.ExitCode;
 import io.milena.common.Clock;
+import io.milena.metadata.config.SubjectStrategy;
 import io.milena.schema.payload.Codec;
 import io.milena.schema.payload.InvalidPayloadException;
 import io.milena.schema.type.InvalidSchemaException;
@@ -14,6 +15,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalInt;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -55,6 +57,17 @@ record RegistryClient(Connection connection, String topic) {
           ParsedSchema.of(schema.type(), schema.text(), schema.referred(), false), Clock.system());
     } catch (InvalidSchemaException wrong) {
       throw new InvalidPayloadException("the schema cannot be used: " + wrong.getMessage());
+    }
+  }
+
+  /** Returns the latest schema ID of the subject {@code TOPIC-value}, if the user can see one. */
+  OptionalInt valueSchemaId() {
+    SchemaChoice latest =
+        new SchemaChoice(false, null, SubjectStrategy.TOPIC_NAME, null, -1, -1, null);
+    try {
+      return OptionalInt.of(ask(latest, null).id());
+    } catch (CliException _) {
+      return OptionalInt.empty();
     }
   }
 }

@@ -4,6 +4,7 @@ import io.milena.cli.CliException;
 import io.milena.cli.Connection;
 import io.milena.cli.Failures;
 import io.milena.metadata.config.SubjectStrategy;
+import io.milena.notation.DataFormat;
 import io.milena.schema.SchemaContent;
 import io.milena.schema.SchemaReference;
 import io.milena.schema.payload.Codec;
@@ -18,8 +19,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -39,6 +42,17 @@ public final class SchemaOptions {
 
   @Option(names = "--key-schema", paramLabel = "SCHEMA", description = "The same for keys.")
   private @Nullable String keySchema;
+
+  @Option(
+      names = "--value-serializer",
+      paramLabel = "FORMAT",
+      description =
+          "Convert values without a schema: string, hex, base64, short, int, long, float, double"
+              + " or uuid. Default: string.")
+  private @Nullable DataFormat valueFormat;
+
+  @Option(names = "--key-serializer", paramLabel = "FORMAT", description = "The same for keys.")
+  private @Nullable DataFormat keyFormat;
 
   @Option(
       names = "--reference",
@@ -65,18 +79,29 @@ public final class SchemaOptions {
   /**
    * Registers or fetches the schemas.
    *
+   * @param warnings notified if the topic has a schema that the values are not encoded with
    * @return turns records of JSON into what is sent; throws a {@link CliException} for those that
    *     do not go with their schema
    */
   public UnaryOperator<ProducerRecord<byte[], byte[]>> encoder(
-      Connection connection, String topic) {
+      Connection connection, String topic, Consumer<String> warnings) {
     if (valueSchema == null && (message != null || !references.isEmpty())) {
       throw CliException.usage("--message and --reference are for --schema");
     }
-    if (valueSchema == null && keySchema == null) {
+    RegistryClient registry = new RegistryClient(connection, topic);
+    if (valueSchema == null && valueFormat == null) {
+      registry
+          .valueSchemaId()
+          .ifPresent(id ->
+              warnings.accept(
+                  ("the subject %s-value has a schema (ID %d), but values are sent as plain text."
+                          + " Use --schema latest to encode them, or --value-serializer string to"
+                          + " confirm")
+                      .formatted(topic, id)));
+    }
+    if (valueSchema == null && keySchema == null && valueFormat == null && keyFormat == null) {
       return UnaryOperator.identity();
     }
-    RegistryClient registry = new RegistryClient(connection, topic);
     UnaryOperator<byte[]> keys = encoder(registry, keySchema, true);
     UnaryOperator<byte[]> values = encoder(registry, valueSchema, false);
     return record ->
@@ -91,8 +116,16 @@ public final class SchemaOptions {
 
   private UnaryOperator<byte[]> encoder(
       RegistryClient registry, @Nullable String schema, boolean isKey) {
+    DataFormat format = isKey ? keyFormat : valueFormat;
+    if (format != null && (schema != null || format.usesSchemas())) {
+      throw CliException.usage(
+          "use either a schema (--schema, --key-schema) or a serializer other than auto and"
+              + " schema");
+    }
     if (schema == null) {
-      return UnaryOperator.identity();
+      return format == null || format == DataFormat.STRING
+          ? UnaryOperator.identity()
+          : text -> format.serialize(Utils.utf8(text));
     }
     int id = schema.matches("\\d{1,9}") ? Integer.parseInt(schema) : -1;
     SchemaContent content =

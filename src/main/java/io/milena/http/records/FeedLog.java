@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
@@ -25,8 +26,10 @@ import org.apache.kafka.common.record.internal.Record;
  * @param start first offset that there is
  * @param end of what may be read, exclusive
  * @param committedOnly leave out what was aborted
+ * @param transactional holds the offset of the record being read if it is part of a transaction
  */
-record FeedLog(Feed feed, long start, long end, boolean committedOnly) implements RecordLog {
+record FeedLog(Feed feed, long start, long end, boolean committedOnly, AtomicLong transactional)
+    implements RecordLog {
 
   /** For a leader to answer. */
   private static final int WAIT_SECONDS = 10;
@@ -51,7 +54,8 @@ record FeedLog(Feed feed, long start, long end, boolean committedOnly) implement
                           feeds.reaching(topic, each.partition(), end, committedOnly),
                           Math.min(end, starts.getOrDefault(each, 0L)),
                           end,
-                          committedOnly);
+                          committedOnly,
+                          new AtomicLong(-1));
                     })
                     .toList());
   }
@@ -68,6 +72,7 @@ record FeedLog(Feed feed, long start, long end, boolean committedOnly) implement
             return new Read(to, bytes);
           }
           bytes += record.sizeInBytes();
+          transactional.set(cursor.isTransactional() ? record.offset() : -1);
           if (!reader.test(record) || bytes >= bytesMax || cursor.next() == to) {
             return new Read(cursor.next(), bytes);
           }
@@ -87,6 +92,11 @@ record FeedLog(Feed feed, long start, long end, boolean committedOnly) implement
     } finally {
       cursor.close();
     }
+  }
+
+  /** Returns whether the record that a reader is being given was written in a transaction. */
+  boolean isTransactional(Record record) {
+    return transactional.get() == record.offset();
   }
 
   /** Waits for the next stretch; false where nothing is left before an offset. */

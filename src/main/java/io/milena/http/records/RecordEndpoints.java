@@ -126,8 +126,19 @@ public final class RecordEndpoints {
             FeedLog.of(exchange.apis(), feeds, topic, partitions, query.committedOnly())
                 .thenCompose(logs ->
                     Decoding.of(exchange, decoder)
-                        .thenCompose(
-                            decoding -> searchers.run(() -> page.read(logs, from, decoding)))));
+                        .thenCompose(decoding ->
+                            searchers.run(() ->
+                                page.read(logs, from, decoding, marks(exchange, topic, logs))))));
+  }
+
+  private TransactionMarks marks(Exchange exchange, TopicImage topic, List<FeedLog> logs) {
+    return new TransactionMarks(
+        logs,
+        partition ->
+            FeedLog.of(exchange.apis(), feeds, topic, List.of(partition), true)
+                .toCompletableFuture()
+                .join()
+                .getFirst());
   }
 
   private static List<TopicPartition> partitions(TopicImage topic, IntPredicate wanted) {
@@ -182,7 +193,11 @@ public final class RecordEndpoints {
       RecordJson json) {
 
     /** Partitions without a log are left out, and keep their places for a later page. */
-    HttpResponse read(List<FeedLog> logs, Map<TopicPartition, Long> from, Decoding decoding) {
+    HttpResponse read(
+        List<FeedLog> logs,
+        Map<TopicPartition, Long> from,
+        Decoding decoding,
+        TransactionMarks marks) {
       List<Scan> scans = new ArrayList<>();
       Map<TopicPartition, Long> ends = new HashMap<>();
       for (FeedLog log : logs) {
@@ -196,7 +211,10 @@ public final class RecordEndpoints {
       ArrayNode records = answer.putArray("records");
       new Search(scans, record -> filter.accepts(decoding.show(record)), System::nanoTime)
           .page(
-              limit, (partition, record) -> json.write(partition, decoding.show(record), () -> ""))
+              limit,
+              (partition, record) ->
+                  json.write(
+                      partition, decoding.show(record), () -> "", marks.of(partition, record)))
           .forEach(record -> records.addRawValue(new RawValue(Utils.utf8(record))));
       long remaining = scans.stream().mapToLong(Scan::remaining).sum();
       Map<TopicPartition, Long> reached =

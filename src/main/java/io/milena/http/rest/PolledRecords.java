@@ -64,7 +64,9 @@ final class PolledRecords {
       return format.encode(Utils.toNullableArray(bytes));
     }
     Optional<String> json =
-        decoder.decode(client, bytes, record.headers(), isKey).map(RecordDecoder.Decoded::json);
+        decoder
+            .decode(client, bytes, record.headers(), isKey, false)
+            .map(RecordDecoder.Decoded::json);
     decodedCharacters += json.map(String::length).orElse(0);
     return json.map(text -> new POJONode(new RawValue(text))).orElse(null);
   }

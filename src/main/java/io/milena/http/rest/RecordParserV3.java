@@ -3,6 +3,7 @@ package io.milena.http.rest;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import io.milena.http.HttpFailure;
+import io.milena.notation.DataFormat;
 import io.milena.notation.InputException;
 import io.milena.notation.JsonKey;
 import io.milena.notation.NewRecord;
@@ -36,6 +37,7 @@ final class RecordParserV3 {
       List.of(
           "type",
           "data",
+          "serializer",
           "schema",
           "schema_id",
           "schema_version",
@@ -193,6 +195,7 @@ final class RecordParserV3 {
           what + " is an object such as {\"type\": \"STRING\", \"data\": \"...\"}");
     }
     String type = null;
+    DataFormat serializer = null;
     SchemaFields schema = new SchemaFields(what.equals("key"));
     ByteBuffer data = null;
     String text = null;
@@ -209,6 +212,7 @@ final class RecordParserV3 {
           }
           type = json.getText();
         }
+        case "serializer" -> serializer = serializer(what, of);
         case "data" -> {
           data = of == JsonToken.VALUE_NULL ? null : SentJson.raw(json, source);
           text =
@@ -223,10 +227,22 @@ final class RecordParserV3 {
     if (!isGiven) {
       throw new InputException(what + " has no data: for none, say \"data\": null");
     }
-    if (type == null ? !schema.isEmpty() : WITH_SCHEMA.contains(type)) {
+    boolean isReadable = serializer == DataFormat.SCHEMA;
+    boolean hasSchema = type == null ? isReadable || !schema.isEmpty() : WITH_SCHEMA.contains(type);
+    if (serializer != null && (isReadable ? !hasSchema : hasSchema || type != null)) {
+      throw new InputException(
+          "the serializer %s of the %s conflicts with its type or schema"
+              .formatted(serializer, what));
+    }
+    if (hasSchema) {
       SchemaChoice choice =
           schema.choice(type == null ? null : EmbeddedFormat.valueOf(type).schemaType());
-      return new Part(new SentV3.Form(JSON, choice, null), data);
+      return new Part(new SentV3.Form(JSON, choice, null, isReadable), data);
+    }
+    if (serializer != null) {
+      return new Part(
+          new SentV3.Form("BINARY", null, null, false),
+          data == null ? null : ByteBuffer.wrap(serializer.serialize(text(data, "a string"))));
     }
     String plain = type == null ? JSON : type;
     if (!schema.isEmpty()) {
@@ -234,7 +250,15 @@ final class RecordParserV3 {
           "%s is of type %s, which has no schema".formatted(what, SentJson.shown(plain)));
     }
     return new Part(
-        new SentV3.Form(plain, null, null), data == null ? null : decoded(what, plain, data, text));
+        new SentV3.Form(plain, null, null, false),
+        data == null ? null : decoded(what, plain, data, text));
+  }
+
+  private DataFormat serializer(String what, JsonToken token) throws IOException {
+    if (token != JsonToken.VALUE_STRING) {
+      throw new InputException("the serializer of the " + what + " must be a string");
+    }
+    return DataFormat.named(json.getText());
   }
 
   /**

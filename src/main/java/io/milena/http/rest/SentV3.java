@@ -49,8 +49,13 @@ record SentV3(
    *
    * @param choice by which schema; null for none
    * @param schema what that has come to, once the record is encoded
+   * @param isReadable whether Avro data is readable JSON instead of Avro's JSON encoding
    */
-  record Form(String type, @Nullable SchemaChoice choice, @Nullable SchemaVersion schema) {}
+  record Form(
+      String type,
+      @Nullable SchemaChoice choice,
+      @Nullable SchemaVersion schema,
+      boolean isReadable) {}
 
   /** The same records, those that ask for schemas written by them, or refused. */
   static CompletionStage<List<SentV3>> encode(
@@ -75,7 +80,8 @@ record SentV3(
           ? this
           : new SentV3(
               id,
-              schemas.encode(record, choice(key), choice(value)),
+              schemas.encode(
+                  record, choice(key), isReadable(key), choice(value), isReadable(value)),
               resolved(key, schemas),
               resolved(value, schemas),
               null);
@@ -88,13 +94,18 @@ record SentV3(
     return form == null ? null : form.choice();
   }
 
+  private static boolean isReadable(@Nullable Form form) {
+    return form != null && form.isReadable();
+  }
+
   private static @Nullable Form resolved(@Nullable Form form, RecordEncoder.Session schemas) {
     SchemaChoice choice = choice(form);
     if (choice == null) {
       return form;
     }
     SchemaVersion schema = schemas.version(choice);
-    return new Form(EmbeddedFormat.ofSchemas(schema.content().type()).name(), choice, schema);
+    return new Form(
+        EmbeddedFormat.ofSchemas(schema.content().type()).name(), choice, schema, isReadable(form));
   }
 
   static SentV3 refused(HttpFailure why) {

@@ -2,6 +2,7 @@ package io.milena.http.schema;
 
 import io.milena.http.Client;
 import io.milena.schema.Registry;
+import io.milena.schema.payload.Codec;
 import io.milena.schema.payload.Envelope;
 import io.milena.schema.payload.InvalidPayloadException;
 import io.milena.wire.schema.SchemaStore;
@@ -50,29 +51,35 @@ public final class RecordDecoder {
    *
    * @param bytes from position to limit, which stay as they are
    * @param headers of the record, which may name the schema
+   * @param isReadable whether the JSON is {@linkplain Codec#readable for people} or for the REST
+   *     Proxy APIs
    * @return empty for what names no schema, or one that is unknown or hidden from the client, or
    *     cannot be read by it
    */
   public Optional<Decoded> decode(
-      Client client, @Nullable ByteBuffer bytes, Header[] headers, boolean isKey) {
+      Client client,
+      @Nullable ByteBuffer bytes,
+      Header[] headers,
+      boolean isKey,
+      boolean isReadable) {
     try {
       return Optional.ofNullable(bytes)
           .flatMap(present -> Envelope.of(present, headers, isKey))
-          .flatMap(envelope -> decode(client, envelope));
+          .flatMap(envelope -> decode(client, envelope, isReadable));
     } catch (InvalidPayloadException _) {
       return Optional.empty();
     }
   }
 
-  private Optional<Decoded> decode(Client client, Envelope envelope) {
+  private Optional<Decoded> decode(Client client, Envelope envelope, boolean isReadable) {
     Registry registry = store.get().known();
     return registry
         .schema(envelope)
         .filter(known -> SubjectRights.isVisible(client, known))
-        .map(known ->
-            new Decoded(
-                known.id(),
-                known.content().type(),
-                envelope.open(store.get().codecs().of(registry, known.content())).json()));
+        .map(known -> {
+          Codec codec = store.get().codecs().of(registry, known.content());
+          String json = envelope.open(isReadable ? codec.readable() : codec).json();
+          return new Decoded(known.id(), known.content().type(), json);
+        });
   }
 }

@@ -7,6 +7,7 @@ import io.milena.http.HttpNode;
 import io.milena.notation.NewRecord;
 import io.milena.schema.RegistryException;
 import io.milena.schema.SchemaVersion;
+import io.milena.schema.payload.Codec;
 import io.milena.schema.payload.Envelope;
 import io.milena.schema.payload.InvalidPayloadException;
 import io.milena.wire.schema.SchemaChoice;
@@ -112,15 +113,26 @@ public final class RecordEncoder {
     /** A record in the wire format; a part without a choice, or that is null, stays as it is. */
     public NewRecord encode(
         NewRecord json, @Nullable SchemaChoice key, @Nullable SchemaChoice value) {
+      return encode(json, key, false, value, false);
+    }
+
+    /** Encodes a record whose key or value may be {@linkplain Codec#readable readable} JSON. */
+    public NewRecord encode(
+        NewRecord json,
+        @Nullable SchemaChoice key,
+        boolean isKeyReadable,
+        @Nullable SchemaChoice value,
+        boolean isValueReadable) {
       return new NewRecord(
           json.partition(),
           json.timestampMs(),
-          encode(json.key(), key),
-          encode(json.value(), value),
+          encode(json.key(), key, isKeyReadable),
+          encode(json.value(), value, isValueReadable),
           json.headers());
     }
 
-    private @Nullable ByteBuffer encode(@Nullable ByteBuffer json, @Nullable SchemaChoice choice) {
+    private @Nullable ByteBuffer encode(
+        @Nullable ByteBuffer json, @Nullable SchemaChoice choice, boolean isReadable) {
       if (json == null || choice == null) {
         return json;
       }
@@ -133,8 +145,8 @@ public final class RecordEncoder {
       SchemaVersion schema = version(choice);
       long beginNanos = clock.monotonicNanos();
       try {
-        byte[] bytes =
-            Envelope.write(schema.id(), store.codecs().of(store.known(), schema.content()), json);
+        Codec codec = store.codecs().of(store.known(), schema.content());
+        byte[] bytes = Envelope.write(schema.id(), isReadable ? codec.readable() : codec, json);
         growthBytes += bytes.length - json.remaining();
         return ByteBuffer.wrap(bytes);
       } catch (InvalidPayloadException wrong) {

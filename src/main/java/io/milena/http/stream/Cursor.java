@@ -33,6 +33,7 @@ public final class Cursor {
   private @Nullable Iterator<? extends RecordBatch> batches;
   private @Nullable CloseableIterator<Record> records;
   private long batchEnd;
+  private boolean isTransactional;
   private ArrayDeque<Feed.Aborted> aborted = new ArrayDeque<>(0);
   private Set<Long> abortedProducers = Set.of();
 
@@ -59,6 +60,11 @@ public final class Cursor {
   /** Offset to be read next. */
   public long next() {
     return next;
+  }
+
+  /** Returns whether the record that was polled last was written in a transaction. */
+  public boolean isTransactional() {
+    return isTransactional;
   }
 
   /** Whether the next stretch is on its way from another node. */
@@ -163,6 +169,7 @@ public final class Cursor {
       RecordBatch batch = batches.next();
       if (isWanted(batch)) {
         batch.ensureValid();
+        isTransactional = batch.isTransactional();
         records = batch.streamingIterator(BufferSupplier.NO_CACHING);
       } else {
         next = Math.max(next, batch.nextOffset());

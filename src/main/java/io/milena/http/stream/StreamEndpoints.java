@@ -31,6 +31,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Supplier;
 
 /**
  * {@code GET /stream}: topics as Server-Sent Events, NDJSON or WebSocket, whichever the client asks
@@ -91,15 +92,27 @@ public final class StreamEndpoints {
               .mapConcat(each -> each);
       return upgrade.get().handleMessagesWith(untilTheClientGoes(messages));
     }
-    Framing framing = framing(exchange);
-    // An event has its position as its id.
-    RecordJson json = RecordJson.of(exchange, positions && framing == Framing.NDJSON);
+    ContentType type;
+    Supplier<Encoder<ByteString>> encoder;
+    if (exchange.query("as").orElse("").equals("csv")) {
+      if (plan.follow() || positions || exchange.query("cut").isPresent()) {
+        throw HttpFailure.badRequest(
+            "as=csv requires follow=false, and supports neither positions nor cut");
+      }
+      type = ContentTypes.parse(CsvEncoder.MEDIA_TYPE);
+      encoder = CsvEncoder::new;
+    } else {
+      Framing framing = framing(exchange);
+      // An event has its position as its id.
+      RecordJson json = RecordJson.of(exchange, positions && framing == Framing.NDJSON);
+      type = ContentTypes.parse(framing.mediaType());
+      encoder = () -> new TextEncoder(framing, json);
+    }
     if (plan.follow()) {
       exchange.socket().endless();
     }
-    ContentType type = ContentTypes.parse(framing.mediaType());
     Source<ByteString, NotUsed> records =
-        Source.fromGraph(new RecordSource<>(context, plan, () -> new TextEncoder(framing, json)));
+        Source.fromGraph(new RecordSource<>(context, plan, encoder));
     // One with a limit leaves a connection that can be used again.
     boolean isEndless = plan.follow() && plan.limit().isEmpty() && speaksChunks(exchange);
     HttpResponse response =
@@ -136,7 +149,7 @@ public final class StreamEndpoints {
       case "sse" -> Framing.SSE;
       case "ndjson" -> Framing.NDJSON;
       case "" -> Framing.accepted(exchange.header("Accept").orElse("*/*"));
-      default -> throw HttpFailure.badRequest("as is sse or ndjson");
+      default -> throw HttpFailure.badRequest("as is sse, ndjson or csv");
     };
   }
 }

@@ -2,36 +2,86 @@ package io.milena.http.view;
 
 import io.milena.http.Client;
 import io.milena.http.Exchange;
+import io.milena.http.HttpFailure;
 import io.milena.http.schema.RecordDecoder;
+import io.milena.notation.DataFormat;
+import io.milena.notation.InputException;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.record.internal.Record;
+import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
-/** How one reader is shown keys and values. Any thread. */
-@FunctionalInterface
-public interface Decoding {
+/** The deserializers that one reader has chosen for keys and values. Thread-safe. */
+public record Decoding(DataFormat keys, DataFormat values, BySchema bySchema) {
 
-  /** As they are in the log. */
-  Decoding NONE = (_, _, _) -> Optional.empty();
+  /** Leaves keys and values as they are in the log. */
+  public static final Decoding NONE =
+      new Decoding(DataFormat.STRING, DataFormat.STRING, (_, _, _) -> Optional.empty());
 
-  /** Where a request says {@code decode=true}: by the schemas that its client may see. */
-  static CompletionStage<Decoding> of(Exchange exchange, RecordDecoder decoder) {
-    Client client = exchange.client();
-    Decoding bySchema =
-        (bytes, record, isKey) -> decoder.decode(client, bytes, record.headers(), isKey);
-    return exchange.queryFlag("decode", false)
-        ? decoder.ready().thenApply(_ -> bySchema)
-        : CompletableFuture.completedFuture(NONE);
+  /** Decodes by the schemas that the reader may see. */
+  @FunctionalInterface
+  public interface BySchema {
+    /** Returns empty if the data names no such schema, or does not match it. */
+    Optional<RecordDecoder.Decoded> decode(ByteBuffer bytes, Header[] headers, boolean isKey);
   }
 
-  /** The key or the value of a record as JSON; empty where it stays as it is. */
-  Optional<RecordDecoder.Decoded> decode(@Nullable ByteBuffer bytes, Record record, boolean isKey);
+  /**
+   * Reads the parameters {@code keyDeserializer} and {@code valueDeserializer}. Their default is
+   * {@code auto} with {@code decode=true}, and {@code string} otherwise.
+   *
+   * @throws HttpFailure with status 400 for an unknown deserializer
+   */
+  public static CompletionStage<Decoding> of(Exchange exchange, RecordDecoder decoder) {
+    Client client = exchange.client();
+    Decoding decoding =
+        new Decoding(
+            format(exchange, "keyDeserializer"),
+            format(exchange, "valueDeserializer"),
+            (bytes, headers, isKey) -> decoder.decode(client, bytes, headers, isKey, true));
+    return decoding.keys.usesSchemas() || decoding.values.usesSchemas()
+        ? decoder.ready().thenApply(_ -> decoding)
+        : CompletableFuture.completedFuture(decoding);
+  }
 
-  /** A record, to be filtered and written. */
-  default ShownRecord show(Record record) {
+  private static DataFormat format(Exchange exchange, String parameter) {
+    DataFormat fallback = exchange.queryFlag("decode", false) ? DataFormat.AUTO : DataFormat.STRING;
+    try {
+      return exchange.query(parameter).map(DataFormat::named).orElse(fallback);
+    } catch (InputException unknown) {
+      throw HttpFailure.badRequest(parameter + ": " + unknown.getMessage());
+    }
+  }
+
+  /** Wraps a record for filtering and writing. */
+  public ShownRecord show(Record record) {
     return new ShownRecord(record, this);
+  }
+
+  ShownRecord.Data decode(@Nullable ByteBuffer bytes, Record record, boolean isKey) {
+    DataFormat chosen = isKey ? keys : values;
+    if (bytes == null || chosen == DataFormat.STRING) {
+      return new ShownRecord.Data(bytes, null, null, null);
+    }
+    RecordDecoder.Decoded decoded =
+        chosen.usesSchemas() ? bySchema.decode(bytes, record.headers(), isKey).orElse(null) : null;
+    if (decoded != null) {
+      ShownRecord.Schema schema = new ShownRecord.Schema(decoded.id(), decoded.type());
+      return new ShownRecord.Data(utf8(decoded.json()), DataFormat.SCHEMA, schema, null);
+    }
+    DataFormat format = chosen == DataFormat.AUTO ? DataFormat.guess(bytes) : chosen;
+    try {
+      ByteBuffer shown = format == null ? bytes : utf8(format.deserialize(bytes));
+      return new ShownRecord.Data(shown, format, null, null);
+    } catch (InputException mismatch) {
+      return new ShownRecord.Data(bytes, null, null, mismatch.getMessage());
+    }
+  }
+
+  private static ByteBuffer utf8(String text) {
+    return ByteBuffer.wrap(Utils.utf8(text));
   }
 }

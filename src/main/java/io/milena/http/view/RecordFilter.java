@@ -3,6 +3,7 @@ package io.milena.http.view;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import io.milena.http.HttpFailure;
+import io.milena.notation.DataFormat;
 import io.milena.notation.InputException;
 import io.milena.notation.JsonKey;
 import io.milena.notation.SentJson;
@@ -11,10 +12,11 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 import java.util.function.Function;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
@@ -28,27 +30,36 @@ public final class RecordFilter {
   private final List<ByteBuffer> keys = new ArrayList<>();
   private final List<WantedHeader> headers;
   private final List<String> foldedTexts;
-  private final List<WantedField> fields;
+  private final List<FieldCondition> fields;
 
   /**
    * @param name of the header
-   * @param value in UTF-8, or null for any
+   * @param values the accepted encodings of its value; empty for any value
    */
-  @SuppressWarnings("ArrayRecordComponent") // Compared here only.
-  private record WantedHeader(String name, byte @Nullable [] value) {
+  private record WantedHeader(String name, List<ByteBuffer> values) {
+
+    private static final Pattern OTHER_SYNTAX = Pattern.compile("^$|[!<>~*]|:\\s|^['\"]");
 
     static WantedHeader parse(String text) {
-      int equals = text.indexOf('=');
-      return equals < 0
-          ? new WantedHeader(text, null)
-          : new WantedHeader(
-              text.substring(0, equals),
-              text.substring(equals + 1).getBytes(StandardCharsets.UTF_8));
+      String[] parts = text.split("==?", 2);
+      if (OTHER_SYNTAX.matcher(parts[0].strip()).find()) {
+        throw HttpFailure.badRequest(
+            "Invalid header filter '%s': use NAME or NAME=VALUE".formatted(SentJson.shown(text)));
+      }
+      List<ByteBuffer> values = new ArrayList<>();
+      if (parts.length == 2) {
+        String bare = parts[1].strip().replaceFirst("(?s)^([\"'])(.*)\\1$", "$2");
+        // The value may itself begin with an equals sign.
+        Stream.of(text.substring(parts[0].length() + 1), bare)
+            .forEach(value -> values.addAll(DataFormat.encodings(value)));
+      }
+      return new WantedHeader(parts[0].strip(), values);
     }
 
     boolean isIn(Header[] present) {
       for (Header header : present) {
-        if (header.key().equals(name) && (value == null || Arrays.equals(value, header.value()))) {
+        if (header.key().strip().equals(name)
+            && (values.isEmpty() || values.contains(Utils.wrapNullable(header.value())))) {
           return true;
         }
       }
@@ -72,12 +83,15 @@ public final class RecordFilter {
             .filter(text -> !text.isEmpty())
             .map(RecordFilter::folded)
             .toList();
-    fields = query.apply("field").stream().map(WantedField::parse).toList();
+    fields =
+        query.apply("field").stream()
+            .flatMap(each -> FieldFilterParser.parse(each).stream())
+            .toList();
   }
 
   /** The key {@code k} is that in the log, or {@code "k"} with quotes where it was sent as JSON. */
   private static void addSpellings(String key, List<ByteBuffer> wanted) {
-    wanted.add(ByteBuffer.wrap(key.getBytes(StandardCharsets.UTF_8)));
+    wanted.addAll(DataFormat.encodings(key));
     try {
       ByteArrayOutputStream quoted = new ByteArrayOutputStream();
       try (JsonGenerator json = SentJson.generator(quoted)) {
@@ -108,9 +122,7 @@ public final class RecordFilter {
 
   /** Whether the reader wants a record; what is cheap is asked first. */
   public boolean accepts(ShownRecord record) {
-    if (!keys.isEmpty()
-        && !keys.contains(record.stored().key())
-        && !keys.contains(record.key().bytes())) {
+    if (!keys.isEmpty() && !hasKey(record)) {
       return false;
     }
     for (WantedHeader header : headers) {
@@ -118,28 +130,48 @@ public final class RecordFilter {
         return false;
       }
     }
-    for (WantedField field : fields) {
-      if (!field.isIn(record.value().bytes())) {
+    for (FieldCondition field : fields) {
+      if (!field.matches(record.value().bytes())) {
         return false;
       }
     }
     return foldedTexts.isEmpty() || hasTexts(record);
   }
 
+  private boolean hasKey(ShownRecord record) {
+    if (keys.contains(record.stored().key()) || keys.contains(record.key().bytes())) {
+      return true;
+    }
+    // A decoded key such as 12.50 is spelled differently from the canonical 12.5.
+    ByteBuffer json = record.key().bytes();
+    try {
+      return json != null && record.key().schema() != null && keys.contains(JsonKey.of(json));
+    } catch (InputException _) {
+      return false;
+    }
+  }
+
   private boolean hasTexts(ShownRecord record) {
     List<String> missing = new ArrayList<>(foldedTexts);
-    missing.removeIf(folded(record.key().bytes())::contains);
-    missing.removeIf(folded(record.value().bytes())::contains);
+    removeFound(missing, record.key().bytes());
+    removeFound(missing, record.value().bytes());
     for (Header header : record.stored().headers()) {
       missing.removeIf(folded(header.key())::contains);
-      missing.removeIf(folded(Utils.wrapNullable(header.value()))::contains);
+      removeFound(missing, Utils.wrapNullable(header.value()));
     }
     return missing.isEmpty();
   }
 
-  /** Text is found amid bytes that are none, too. */
-  private static String folded(@Nullable ByteBuffer bytes) {
-    return bytes == null ? "" : folded(Utils.utf8(bytes));
+  /** Finds text amid binary data, and in JSON that escapes characters, as Python's does. */
+  private static void removeFound(List<String> missing, @Nullable ByteBuffer bytes) {
+    if (bytes == null || missing.isEmpty()) {
+      return;
+    }
+    String text = Utils.utf8(bytes);
+    missing.removeIf(folded(text)::contains);
+    if (!missing.isEmpty() && text.indexOf('\\') >= 0) {
+      missing.removeIf(folded(JsonEscapes.resolve(text))::contains);
+    }
   }
 
   /** In one case, letter by letter: what String does to a letter depends on its neighbours. */

@@ -6,6 +6,7 @@ import io.milena.http.Answers;
 import io.milena.http.Exchange;
 import io.milena.http.HttpFailure;
 import io.milena.http.JsonDocument;
+import io.milena.notation.DataFormat;
 import io.milena.notation.JsonRecord;
 import io.milena.notation.Utf8;
 import java.io.ByteArrayOutputStream;
@@ -67,6 +68,19 @@ public record RecordJson(Values style, boolean positions, int cutBytes) {
    * @param position asked for only if it is wanted
    */
   public byte[] write(TopicPartition partition, ShownRecord shown, Supplier<String> position) {
+    return write(partition, shown, position, null);
+  }
+
+  /**
+   * Writes the line of a record that {@code read_committed} consumers may not see.
+   *
+   * @param transaction "aborted" or "pending"; null if all consumers see the record
+   */
+  public byte[] write(
+      TopicPartition partition,
+      ShownRecord shown,
+      Supplier<String> position,
+      @Nullable String transaction) {
     Record record = shown.stored();
     ByteArrayOutputStream bytes =
         new ByteArrayOutputStream(128 + Math.min(cutBytes, record.sizeInBytes()));
@@ -79,6 +93,9 @@ public record RecordJson(Values style, boolean positions, int cutBytes) {
       Header[] headers = record.headers();
       if (headers.length > 0) {
         JsonRecord.writeHeaders(json, headers);
+      }
+      if (transaction != null) {
+        json.writeStringField("transaction", transaction);
       }
       if (positions) {
         json.writeStringField(POSITION, position.get());
@@ -95,7 +112,10 @@ public record RecordJson(Values style, boolean positions, int cutBytes) {
     ByteBuffer bytes = data.bytes();
     if (bytes != null && bytes.remaining() > cutBytes) {
       putCut(json, field, bytes.slice());
-    } else if (as == Values.TEXT || !putJson(json, bytes)) {
+    } else if (as == Values.TEXT
+        || data.format() == DataFormat.HEX
+        || data.format() == DataFormat.BASE64
+        || !putJson(json, bytes)) {
       JsonRecord.writeData(json, field, bytes);
     }
     if (data.schema() != null) {
@@ -103,6 +123,11 @@ public record RecordJson(Values style, boolean positions, int cutBytes) {
       json.writeNumberField("id", data.schema().id());
       json.writeStringField("type", data.schema().type());
       json.writeEndObject();
+    } else if (data.format() != null) {
+      json.writeStringField(field + "Format", data.format().toString());
+    }
+    if (data.error() != null) {
+      json.writeStringField(field + "Error", data.error());
     }
   }
 

@@ -1,8 +1,10 @@
 package io.milena.http.view;
 
+import io.milena.notation.CsvRecord;
+import io.milena.notation.DataFormat;
 import java.nio.ByteBuffer;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.record.internal.Record;
-import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
 /** A record as a reader is shown it. Key and value are decoded once, and only if looked at. */
@@ -11,10 +13,16 @@ public final class ShownRecord {
   /**
    * A key or a value.
    *
-   * @param bytes as in the log, or JSON text where a schema has decoded them
-   * @param schema that has decoded them; null for none
+   * @param bytes as in the log, or the text that a deserializer has made of them
+   * @param format the deserializer that was applied; null for none
+   * @param schema the schema that was applied; null for none
+   * @param error why the chosen deserializer could not be applied; null if it could
    */
-  record Data(@Nullable ByteBuffer bytes, @Nullable Schema schema) {}
+  record Data(
+      @Nullable ByteBuffer bytes,
+      @Nullable DataFormat format,
+      @Nullable Schema schema,
+      @Nullable String error) {}
 
   /**
    * @param type AVRO, PROTOBUF or JSON
@@ -38,25 +46,26 @@ public final class ShownRecord {
 
   Data key() {
     if (key == null) {
-      key = decode(stored.key(), true);
+      key = decoding.decode(stored.key(), stored, true);
     }
     return key;
   }
 
   Data value() {
     if (value == null) {
-      value = decode(stored.value(), false);
+      value = decoding.decode(stored.value(), stored, false);
     }
     return value;
   }
 
-  private Data decode(@Nullable ByteBuffer bytes, boolean isKey) {
-    return decoding
-        .decode(bytes, stored, isKey)
-        .map(decoded ->
-            new Data(
-                ByteBuffer.wrap(Utils.utf8(decoded.json())),
-                new Schema(decoded.id(), decoded.type())))
-        .orElseGet(() -> new Data(bytes, null));
+  /** Returns the record as a row of CSV. */
+  public String csvRow(TopicPartition partition) {
+    return CsvRecord.row(
+        partition,
+        stored.offset(),
+        stored.timestamp(),
+        CsvRecord.Cell.of(key().bytes(), key().format()),
+        CsvRecord.Cell.of(value().bytes(), value().format()),
+        stored.headers());
   }
 }

@@ -1,6 +1,7 @@
 package io.milena.http.view;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.util.List;
 import org.apache.kafka.common.compress.Compression;
@@ -12,12 +13,14 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class RecordFilterTest {
 
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
+      quoteCharacter = '`',
       textBlock =
           """
           field | a.b=x                 | {"b": "y", "c": {"b": 1}, "a": {"b": "x"}} | true
@@ -36,6 +39,31 @@ class RecordFilterTest {
           field | a.0.b=2               | {"a": [{"b": 1}, {"b": 2}]}                | false
           field | a=1                   | {"a": [                                    | false
           field | a                     |                                            | false
+          field | id = ORD-1            | {"id": "ORD-1"}                            | true
+          field | $.id=="ORD-1"         | {"id": "ORD-1"}                            | true
+          field | .id != 'ORD-1'        | {"id": "ORD-1"}                            | false
+          field | id != ORD-2           | {"id": "ORD-1"}                            | true
+          field | a != null             | {"a": {}}                                  | true
+          field | a[1].b=2              | {"a": [{"b": 1}, {"b": 2}]}                | true
+          field | a[0].b=2              | {"a": [{"b": 1}, {"b": 2}]}                | false
+          field | $.a[*].b>=2           | {"a": [{"b": 1}, {"b": 2}]}                | true
+          field | $['a b'] = x y        | {"a b": "x y"}                             | true
+          field | total>498             | {"total": 498.01}                          | true
+          field | total>498             | {"total": 498.00}                          | false
+          field | total <= 498          | {"total": "60"}                            | true
+          field | zip = 7               | {"zip": "007"}                             | false
+          field | $ > 41                | 42                                         | true
+          field | a=1 and b<2           | {"a": 1, "b": 1}                           | true
+          field | a=1&&b<2              | {"a": 1, "b": 2}                           | false
+          field | a="x and *"           | {"a": "x and *"}                           | true
+          field | a > "b"               | {"a": "c"}                                 | true
+          field | at > 2026-01-31       | {"at": "2026-01-31T00:00:00.5Z"}           | true
+          field | at=2026-01-31 13:00:00 +01:00 | {"at": "2026-01-31T12:00:00Z"}     | true
+          field | at < 12:30            | {"at": "12:00:00"}                         | true
+          header | Trace-Id = "0ABC"    |                                            | true
+          header | Trace-Id=0AB         |                                            | false
+          header | attempt=42           |                                            | true
+          text  | café                  | {"a": "caf\\u00e9"}                       | true
           text  | ΟΔΌΣ                  | η οδός μου                                 | true
           text  | KEY                   |                                            | true
           text  | trace                 | x                                          | true
@@ -45,7 +73,9 @@ class RecordFilterTest {
   void aFilterFindsWhatItSaysAndNothingElse(
       String name, String filter, String value, boolean isFound) {
     Header[] headers = {
-      new RecordHeader("Trace-Id", Utils.utf8("0ABC")), new RecordHeader("none", null)
+      new RecordHeader("Trace-Id", Utils.utf8("0ABC")),
+      new RecordHeader("none", null),
+      new RecordHeader("attempt", new byte[] {0, 0, 0, 42})
     };
     Record record =
         MemoryRecords.withRecords(
@@ -55,9 +85,54 @@ class RecordFilterTest {
             .records()
             .iterator()
             .next();
-    assertThat(
-            new RecordFilter(asked -> asked.equals(name) ? List.of(filter) : List.of())
-                .accepts(Decoding.NONE.show(record)))
-        .isEqualTo(isFound);
+    assertThat(filter(name, filter).accepts(Decoding.NONE.show(record))).isEqualTo(isFound);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "",
+        "=1",
+        "a=",
+        "a:1",
+        "a like x",
+        "a=>1",
+        "a<>1",
+        "a=~x",
+        "a===1",
+        "a=1 or a=2",
+        "a=1||a=2",
+        "a=1,b=2",
+        "a=1 b=2",
+        "a=1 and",
+        "a=Tom and Jerry",
+        "a=ORD-*",
+        "a=/x/",
+        "a={\"b\":1}",
+        "a=\"x",
+        "a>abc",
+        "a>4,98",
+        "$..a",
+        "a[-1]=1",
+        "a[?(@.b)]",
+        "a[0",
+        "a.*.b=1",
+        "a.length()>1",
+        "not a=1",
+        "a.=1"
+      })
+  void aFieldFilterThatIsNotUnderstoodIsRejected(String filter) {
+    assertThatThrownBy(() -> filter("field", filter)).hasMessageContaining("Invalid field filter");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "=x", "a!=x", "a>1", "a: x"})
+  void aHeaderFilterThatIsNotUnderstoodIsRejected(String filter) {
+    assertThatThrownBy(() -> filter("header", filter))
+        .hasMessageContaining("Invalid header filter");
+  }
+
+  private static RecordFilter filter(String name, String filter) {
+    return new RecordFilter(asked -> asked.equals(name) ? List.of(filter) : List.of());
   }
 }

@@ -1,0 +1,52 @@
+package io.milena.http.stream;
+
+import akka.util.ByteString;
+import io.milena.http.HttpFailure;
+import io.milena.http.view.ShownRecord;
+import io.milena.notation.CsvRecord;
+import java.io.ByteArrayOutputStream;
+import java.util.function.Supplier;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.utils.Utils;
+import org.jspecify.annotations.Nullable;
+
+/** Writes records as the rows of a CSV response. */
+final class CsvEncoder implements Encoder<ByteString> {
+
+  static final String MEDIA_TYPE = "text/csv; charset=UTF-8";
+
+  private ByteArrayOutputStream bytes = new ByteArrayOutputStream(0);
+
+  @Override
+  public void begin(Supplier<String> position) {
+    bytes.writeBytes(Utils.utf8(CsvRecord.HEADER));
+  }
+
+  @Override
+  public void add(TopicPartition partition, ShownRecord record, Supplier<String> position) {
+    bytes.writeBytes(Utils.utf8(record.csvRow(partition)));
+  }
+
+  @Override
+  public int sizeBytes() {
+    return bytes.size();
+  }
+
+  @Override
+  public ByteString take() {
+    ByteString taken = ByteString.fromArrayUnsafe(bytes.toByteArray());
+    bytes = new ByteArrayOutputStream(0);
+    return taken;
+  }
+
+  /** An empty line would be an empty row. */
+  @Override
+  public @Nullable ByteString keepAlive() {
+    return null;
+  }
+
+  @Override
+  public ByteString end(HttpFailure why) {
+    return ByteString.fromString(CsvRecord.row("incomplete export: " + why.getMessage()));
+  }
+}
