@@ -46,6 +46,7 @@
     <re2j.version>1.8</re2j.version>
     <pcollections.version>5.0.0</pcollections.version>
     <jspecify.version>1.0.0</jspecify.version>
+    <jsdiff.version>5.1.0</jsdiff.version>
     <preact.version>10.28.0</preact.version>
     <htm.version>3.1.1</htm.version>
     <uplot.version>1.6.30</uplot.version>
@@ -584,7 +585,7 @@
         <version>3.9.0</version>
         <executions>
           <execution>
-            <!-- The five files of others that the console is made with, as they are. -->
+            <!-- The six files of others that the console is made with, as they are. -->
             <id>console-libraries</id>
             <phase>process-resources</phase>
             <goals><goal>unpack</goal></goals>
@@ -611,6 +612,13 @@
                   <artifactId>uplot</artifactId>
                   <version>${uplot.version}</version>
                   <includes>**/uPlot.iife.min.js,**/uPlot.min.css</includes>
+                  <fileMappers><org.codehaus.plexus.components.io.filemappers.FlattenFileMapper/></fileMappers>
+                </artifactItem>
+                <artifactItem>
+                  <groupId>org.webjars.npm</groupId>
+                  <artifactId>diff</artifactId>
+                  <version>${jsdiff.version}</version>
+                  <includes>**/diff.min.js</includes>
                   <fileMappers><org.codehaus.plexus.components.io.filemappers.FlattenFileMapper/></fileMappers>
                 </artifactItem>
               </artifactItems>

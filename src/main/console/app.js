@@ -2,6 +2,7 @@
 import { html, render, useEffect, useErrorBoundary, useRef, useState } from './lib/html.js';
 import { isLoggedIn, logOut, openSession, session } from './lib/api.js';
 import { useAddress } from './lib/address.js';
+import { ZONE } from './lib/format.js';
 import { Failure, Header } from './parts/layout.js';
 
 /** By the parts of the address, of which the second is a name: the file in pages/, loaded when it is first shown. */
@@ -72,6 +73,7 @@ function Frame() {
       </nav>
       <p class="who">
         <span>${session.user ? `${session.user} at node` : 'Node'} ${session.node}${session.read_only && ', read-only'}</span>
+        <span>Times in ${ZONE}</span>
         ${isLoggedIn() && html`<button class="plain" onClick=${logOut}>Log out</button>`}
         ${session.has_logins && !session.user && html`<button class="plain" onClick=${askForLogin}>Log in</button>`}
       </p>

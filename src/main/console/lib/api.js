@@ -41,10 +41,16 @@ export async function request(method, path, { query, body, headers, signal } = {
   throw failure(response.status, said.message ?? `The node answers ${response.status} ${response.statusText}`);
 }
 
-/** The same, with the JSON of the answer if it has any. */
+/** Parses JSON. An integer that a JavaScript number would round stays text, which `number` formats with all its digits. */
+export function parse(json) {
+  const exact = (_, value, context) => (Number.isInteger(value) && !Number.isSafeInteger(value) && context ? context.source : value);
+  return JSON.parse(json, /\d{16}/.test(json) ? exact : undefined);
+}
+
+/** As {@link request}, and yields the JSON of the response if it has any. */
 export async function ask(method, path, options) {
   const text = await (await request(method, path, options)).text();
-  return text ? JSON.parse(text) : null;
+  return text ? parse(text) : null;
 }
 
 export const get = (path, query) => ask('GET', path, { query });

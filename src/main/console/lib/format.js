@@ -27,17 +27,46 @@ export const duration = known(ms => {
 /** By the node's clock, which the browser's may not agree with. */
 export const ago = (ms, nowMs) => (ms === null ? '–' : nowMs - ms < 2000 ? 'now' : `${duration(Math.round((nowMs - ms) / 1000) * 1000)} ago`);
 
-/** 2026-01-31 12:00:00.000 in the browser's zone; the number itself where a producer has set one that is no time. */
-export function timestamp(ms) {
-  if (!(ms >= 0 && ms < 2e14)) return String(ms);
-  return new Date(ms - new Date(ms).getTimezoneOffset() * 6e4).toISOString().slice(0, -1).replace('T', ' ');
+const twoDigits = value => String(Math.floor(value)).padStart(2, '0');
+
+/** The offset of the browser's zone from UTC at a date, such as +01:00. */
+function offset(date) {
+  const minutes = Math.abs(date.getTimezoneOffset());
+  return `${date.getTimezoneOffset() > 0 ? '-' : '+'}${twoDigits(minutes / 60)}:${twoDigits(minutes % 60)}`;
 }
 
+/** The name of the browser's zone, such as Europe/Berlin. */
+export const ZONE = Intl.DateTimeFormat().resolvedOptions().timeZone;
+
+/** 2026-01-31 12:00:00.000 +01:00 in the browser's zone; the number itself where a producer has set one that is no time. */
+export function timestamp(ms) {
+  if (!(ms >= 0 && ms < 2e14)) return String(ms);
+  const date = new Date(ms);
+  return `${new Date(ms - date.getTimezoneOffset() * 6e4).toISOString().slice(0, -1).replace('T', ' ')} ${offset(date)}`;
+}
+
+const today = () => timestamp(Date.now()).slice(0, 10);
+
 /** To the second, and without the date if that is today's. */
-export const time = ms => timestamp(ms).slice(0, 19).replace(timestamp(Date.now()).slice(0, 11), '');
+export const time = ms => timestamp(ms).replace(/\.\d+/, '').replace(`${today()} `, '');
+
+/**
+ * Adds the browser's zone to a date or time that was typed without one, because the node would take it for UTC. A time without a date
+ * is today's. Anything else is returned as it is, for the node to parse.
+ */
+export function withZone(typed) {
+  const dated = typed?.trim().replace(/^(?=\d\d:\d\d)/, `${today()} `);
+  const [, day, clock = '00:00'] = /^(?:timestamp:)?(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d[:.\d]*))?$/i.exec(dated) ?? [];
+  const date = new Date(`${day}T${clock}`);
+  return day && !Number.isNaN(date.getTime()) ? `${day} ${clock} ${offset(date)}` : dated;
+}
 
 /** PreparingRebalance and DESCRIBE_CONFIGS as words. */
 export const words = name => name[0] + name.slice(1).replace(/([a-z])([A-Z])/g, '$1 $2').replaceAll('_', ' ').toLowerCase();
 
-export const toBase64 = text => btoa(Array.from(new TextEncoder().encode(text), byte => String.fromCharCode(byte)).join(''));
-export const fromBase64 = base64 => Uint8Array.from(atob(base64), character => character.charCodeAt(0));
+export const toBase64 = text => btoa(new TextEncoder().encode(text).reduce((all, byte) => all + String.fromCharCode(byte), ''));
+
+export function fromBase64(base64) {
+  const binary = atob(base64);
+  return new Uint8Array(binary.length).map((_, i) => binary.charCodeAt(i));
+}

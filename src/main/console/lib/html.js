@@ -7,3 +7,6 @@ export { useEffect, useErrorBoundary, useId, useLayoutEffect, useMemo, useRef, u
 
 /** A tag for templates of HTML. What is put into them is text, never markup. */
 export const html = htm.bind(h);
+
+/** Loads a script or style sheet that only some pages need. */
+export const load = (tag, attributes) => new Promise(onload => document.head.append(Object.assign(document.createElement(tag), attributes, { onload })));

@@ -1,7 +1,7 @@
 // How pages get their facts: the node sends what changes, for as long as the page can be seen.
 import { useEffect, useRef, useState } from './html.js';
 import { search } from './address.js';
-import { get, request } from './api.js';
+import { get, parse, request } from './api.js';
 
 const RETRY_MS = [500, 1000, 2000, 5000];
 const POLL_MS = 2000;
@@ -34,7 +34,7 @@ async function readLines(path, signal, take) {
   for (let chunk; !(chunk = await reader.read().catch(() => ({ done: true }))).done; ) {
     const lines = (rest + chunk.value).split('\n');
     rest = lines.pop();
-    lines.forEach(line => take(JSON.parse(line)));
+    lines.forEach(line => take(parse(line)));
   }
 }
 

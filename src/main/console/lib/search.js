@@ -69,7 +69,9 @@ export class Search {
       const newer = this.#end && !this.#searchedAbove && (await this.#read('forward', this.#end, 2 * PAGE));
       this.hasJumped = Boolean(newer?.next) && newer.records.length === 2 * PAGE;
       // What a partition brings back with it belongs between the records that are shown.
-      if (!newer || this.hasJumped || String(newer.left_out) !== String(this.leftOut)) {
+      // A record whose transaction was open is read again, for its outcome.
+      const hasPending = this.records.some(record => record.transaction === 'pending');
+      if (!newer || hasPending || this.hasJumped || String(newer.left_out) !== String(this.leftOut)) {
         const newest = await this.#read('backward', null, PAGE);
         [this.stretches, this.#end, this.#searchedAbove, this.behind, this.leftOut] = [[newest], newest.end, 0, 0, newest.left_out];
         return;
@@ -111,9 +113,9 @@ export class Search {
   }
 }
 
-/** One record in full, decoded by its schema or as its bytes are. */
-export async function whole({ topic, partition, offset }, decode) {
-  const { records, left_out } = await ask('GET', '/records', { query: { topic, partition, from: offset, direction: 'forward', limit: 1, decode } });
+/** One record in full: as its bytes are, or decoded as the parameters in `decoding` specify. */
+export async function whole({ topic, partition, offset }, decoding) {
+  const { records, left_out } = await ask('GET', '/records', { query: { topic, partition, from: offset, direction: 'forward', limit: 1, ...decoding } });
   if (left_out.length) throw new Error(`Partition ${partition} has no leader now`);
   if (records[0]?.offset !== offset) throw new Error('This record is no longer in the log');
   return records[0];

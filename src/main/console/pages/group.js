@@ -2,9 +2,9 @@
 import { html } from '../lib/html.js';
 import { go, path } from '../lib/address.js';
 import { ask, v3 } from '../lib/api.js';
-import { ago, count, duration, number, short, time, words } from '../lib/format.js';
+import { ZONE, ago, count, duration, number, short, time, withZone, words } from '../lib/format.js';
 import { useLive, useSamples } from '../lib/live.js';
-import { lagColumns, lagMs, topicLink } from '../parts/columns.js';
+import { lagColumns, lagMs, lagText, topicLink } from '../parts/columns.js';
 import { Findings } from '../parts/findings.js';
 import { Action, Delete, Field } from '../parts/form.js';
 import { Badge, Figures, Header, Section, Status } from '../parts/layout.js';
@@ -13,7 +13,8 @@ import { Table, figure, paging } from '../parts/table.js';
 
 function effect({ offset_before: before, offset }) {
   if (before === null) return 'begins here';
-  return offset === before ? 'stays' : offset < before ? `reads ${number(before - offset)} again` : `skips ${number(offset - before)}`;
+  const moved = BigInt(offset) - BigInt(before);
+  return moved === 0n ? 'stays' : moved < 0n ? `reads ${number(-moved)} again` : `skips ${number(moved)}`;
 }
 
 const partitionName = row => `${row.topic_name}-${row.partition_id}`;
@@ -23,12 +24,12 @@ function Reset({ resource }) {
   const reset = async ({ to, topic, partition }, dry_run) => {
     if (partition && !topic) throw new Error('Name the topic of this partition');
     const which = partition ? { partitions: [{ topic_name: topic, partition_id: Number(partition) }] } : topic && { topics: [topic] };
-    return (await ask('POST', `${resource}/offsets:reset`, { body: { to, dry_run, ...which } })).offsets;
+    return (await ask('POST', `${resource}/offsets:reset`, { body: { to: withZone(to), dry_run, ...which } })).offsets;
   };
   const preview = { ask: fields => reset(fields, true), show: rows => html`<${Table} label="New offsets" columns=${RESET} rows=${rows} id=${partitionName} />` };
   return html`
     <${Action} label="Reset offsets" isDangerous preview=${preview} onSubmit=${async fields => `Reset ${count((await reset(fields, false)).length, 'offset')}`}>
-      <${Field} label="To" name="to" value="earliest" required hint="earliest, latest, an offset, or a time: -15m, 2026-01-31T12:00:00Z" />
+      <${Field} label="To" name="to" value="earliest" required hint="earliest, latest, an offset, or a time: -15m, -3d, 2026-01-31 12:00. A time without a zone is in ${ZONE}." />
       <div class="fields">
         <${Field} label="Topic" name="topic" placeholder="all" />
         <${Field} label="Partition" name="partition" type="number" min="0" placeholder="all" />
@@ -65,7 +66,7 @@ function Details({ view, query }) {
     <${Figures} of=${[
       ['State', words(group.state), group.protocol_type],
       ['Members', number(group.members)],
-      ['Lag', number(group.lag), 'records'],
+      ['Lag', lagText(group), group.lag === null ? `${count(group.unknown_lag_partitions, 'partition')} without a commit or a leader` : 'records'],
       ['Behind by', duration(ms.at(-1))],
     ]} />
     <div class="plots">

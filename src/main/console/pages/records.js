@@ -2,24 +2,28 @@
 import { html, useEffect, useMemo, useRef, useState } from '../lib/html.js';
 import { path, search as asText, setQuery } from '../lib/address.js';
 import { download } from '../lib/api.js';
-import { count, number } from '../lib/format.js';
+import { ZONE, count, number, timestamp, withZone } from '../lib/format.js';
 import { useLive } from '../lib/live.js';
 import { Search } from '../lib/search.js';
 import { Field, announce } from '../parts/form.js';
 import { Badge, Failure } from '../parts/layout.js';
-import { Produce, SendBack, isDeadLetter } from '../parts/produce.js';
+import { BINARY_FORMATS, Produce, SendBack, isDeadLetter } from '../parts/produce.js';
 import { Record } from '../parts/record.js';
 import { Switch } from '../parts/table.js';
 import { TopicHeader } from '../parts/topic-header.js';
+
+const DESERIALIZERS = [['', 'Automatic'], ['schema', 'Schema registry'], ['string', 'Text'], ...BINARY_FORMATS];
 
 /** Parameters of the address, and of GET /records alike. */
 const FIELDS = [
   { name: 'text', label: 'Text', placeholder: 'anywhere', type: 'search' },
   { name: 'key', label: 'Key', placeholder: 'exactly' },
-  { name: 'field', label: 'JSON field', placeholder: 'customer.id=42' },
+  { name: 'field', label: 'JSON field', placeholder: 'items[0].price > 42' },
   { name: 'header', label: 'Header', placeholder: 'name=value' },
   { name: 'partition', label: 'Partition', placeholder: 'all', inputmode: 'numeric' },
   { name: 'from', label: 'From offset or time', placeholder: 'newest', list: 'places' },
+  { name: 'keyDeserializer', label: 'Key deserializer', options: DESERIALIZERS },
+  { name: 'valueDeserializer', label: 'Value deserializer', options: DESERIALIZERS },
 ];
 
 const NAMED_MAX = 20;
@@ -29,12 +33,14 @@ function Question({ query }) {
   useEffect(() => FIELDS.forEach(({ name }) => (form.current.elements[name].value = query[name] ?? '')), [query]);
   const submit = event => {
     event.preventDefault();
-    setQuery(Object.fromEntries(new FormData(form.current)));
+    const fields = Object.fromEntries(new FormData(form.current));
+    // With its zone, the link means the same time to everybody.
+    setQuery({ ...fields, from: withZone(fields.from) });
   };
   return html`
-    <form ref=${form} class="fields" role="search" onSubmit=${submit}>
+    <form ref=${form} class="fields question" role="search" onSubmit=${submit} onChange=${event => event.target.matches('select') && submit(event)}>
       ${FIELDS.map(field => html`<${Field} ...${field} />`)}
-      <datalist id="places">${['earliest', '-15m', '-1h', '-1d', `${new Date().toISOString().slice(0, 13)}:00:00Z`].map(place => html`<option value=${place} />`)}</datalist>
+      <datalist id="places">${['earliest', '-15m', '-1h', '-1d', withZone(`${timestamp(Date.now()).slice(0, 13)}:00`)].map(place => html`<option value=${place} />`)}</datalist>
       <button>Search</button>
     </form>`;
 }
@@ -70,10 +76,13 @@ function Found({ topic, asked, query, view }) {
   }, [view.at_ms, isPaused]);
 
   const { records, remaining, leftOut } = search;
+  const decoding = { decode: true, keyDeserializer: asked.keyDeserializer, valueDeserializer: asked.valueDeserializer };
   const deadLetters = records.filter(isDeadLetter);
-  const save = async () => {
+  const save = async as => {
+    if (search.failure?.status === 400) throw search.failure;
     if (leftOut.length) throw new Error('Not all can be downloaded now: search in a partition that has a leader');
-    await download(`${topic}.ndjson`, '/stream', { ...asked, topics: topic, from: asked.from || 'earliest', follow: false, as: 'ndjson' });
+    await download(`${topic}.${as}`, '/stream', { ...asked, topics: topic, from: asked.from || 'earliest', follow: false, as });
+    if (records.some(record => record.transaction)) announce('The file includes aborted and pending records without a mark. Committed only leaves them out.');
   };
   const more = () => {
     setPaused(true);
@@ -86,14 +95,15 @@ function Found({ topic, asked, query, view }) {
       <${Switch} name="committed" query=${query}>Committed only<//>
       ${!asked.from && html`<button onClick=${() => setPaused(!isPaused)}>${isPaused ? 'Resume' : 'Pause'}</button>`}
       ${deadLetters.length > 0 && html`<${SendBack} label="Send ${number(deadLetters.length)} back" records=${deadLetters} />`}
-      <button title="All that matches, not only what is shown" onClick=${() => save().catch(failure => announce(failure.message))}>Download</button>
+      ${[['ndjson', 'Download JSON'], ['csv', 'Download CSV']].map(([as, label]) => html`
+        <button title="All that matches, not only what is shown" onClick=${() => save(as).catch(failure => announce(failure.message))}>${label}</button>`)}
     </div>
     <${Failure} of=${search.failure} />
     <${LeftOut} of=${leftOut} />
     ${records.length > 0 && html`
       <div class="card records">
-        <div aria-hidden="true"><span>Time</span><span>Partition · offset</span><span>Key</span><span>Value</span></div>
-        ${records.map(record => html`<${Record} key="${record.partition} ${record.offset}" record=${record} onOpen=${() => setPaused(true)} />`)}
+        <div aria-hidden="true"><span>Time (${ZONE})</span><span>Partition · offset</span><span>Key</span><span>Value</span></div>
+        ${records.map(record => html`<${Record} key="${record.partition} ${record.offset}" record=${record} decoding=${decoding} onOpen=${() => setPaused(true)} />`)}
       </div>`}
     ${!records.length && search.stretches.length > 0 && html`
       <div class="card empty">${remaining || leftOut.length ? 'Nothing found so far.' : search.searched ? 'No record matches.' : 'No records here yet.'}</div>`}
@@ -105,6 +115,7 @@ export default function Records({ name, query }) {
   const live = useLive(path`/live/topics/${name}`, { limit: 1 });
   const asked = {
     ...Object.fromEntries(FIELDS.map(field => [field.name, query[field.name]])),
+    from: withZone(query.from),
     isolation: query.committed && 'read_committed',
     decode: true,
   };

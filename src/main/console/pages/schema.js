@@ -1,10 +1,11 @@
 // One subject: its versions, and what a new one must be compatible with.
 import { html } from '../lib/html.js';
-import { go, path } from '../lib/address.js';
+import { go, path, setQuery } from '../lib/address.js';
 import { ask, get } from '../lib/api.js';
 import { words } from '../lib/format.js';
 import { useAnswer, useLive } from '../lib/live.js';
 import { Code, indented } from '../parts/code.js';
+import { Difference } from '../parts/diff.js';
 import { Action, Delete, Field } from '../parts/form.js';
 import { Failure, Figures, Header, Section, Status } from '../parts/layout.js';
 import { Register, TYPES } from '../parts/register.js';
@@ -25,6 +26,23 @@ const REFERENCES = [
   { label: 'Subject', cell: ({ subject, version }) => html`<a href=${path`#/schemas/${subject}?version=${version}`}>${subject}</a>` },
   figure('Version', 'version'),
 ];
+
+/** The text of a version, followed by all else that makes it a version of its own. */
+const comparable = ({ schema, schemaType = 'AVRO', references = [], metadata, ruleSet }) => [
+  indented(schema).trimEnd(),
+  `format: ${TYPES[schemaType]}`,
+  ...references.map(({ name, subject, version }) => `reference ${name}: ${subject}, version ${version}`),
+  ...Object.entries({ metadata, ruleSet }).filter(([, value]) => value).map(([name, value]) => `${name}: ${indented(JSON.stringify(value))}`),
+].join('\n');
+
+function Changes({ name, shown, base }) {
+  const { answer, failure } = useAnswer(() => get(path`/subjects/${name}/versions/${base}`), [name, base]);
+  return html`
+    <${Section} title="Changes from version ${base} to version ${shown.version}">
+      <${Failure} of=${failure} />
+      ${answer && html`<${Difference} before=${comparable(answer)} after=${comparable(shown)} />`}
+    <//>`;
+}
 
 export default function Schema({ name, query }) {
   const live = useLive('/live/changes');
@@ -52,7 +70,12 @@ export default function Schema({ name, query }) {
         ${versions.toReversed().map(each => html`<a href=${path`#/schemas/${name}?version=${each}`} aria-current=${each === shown.version && 'page'}>Version ${each}</a>`)}
       </nav>
       <${Figures} of=${[['Format', TYPES[shown.schemaType ?? 'AVRO']], ['Id', shown.id], ['Compatibility', words(config.compatibilityLevel)]]} />
-      <${Code} of=${indented(shown.schema)} />
+      ${versions.length > 1 && html`
+        <div class="toolbar">
+          <${Field} key=${shown.version} label="Compare with" value=${query.compare ?? ''} onChange=${event => setQuery({ compare: event.target.value })}
+            options=${[['', 'no other version'], ...versions.toReversed().filter(each => each !== shown.version).map(each => [String(each), `Version ${each}`])]} />
+        </div>`}
+      ${query.compare ? html`<${Changes} name=${name} shown=${shown} base=${query.compare} />` : html`<${Code} of=${indented(shown.schema)} />`}
       ${shown.references?.length > 0 && html`
         <${Section} title="References"><${Table} label="References" columns=${REFERENCES} rows=${shown.references} id=${row => row.name} /><//>`}`}`;
 }

@@ -22,12 +22,12 @@ const COLUMNS = [
   sorted(figure('Out', 'bytes_out', byteRate)),
 ];
 
-async function create({ name, partitions, replicas, policy }) {
+async function create({ name, partitions, replicas, policy, retention }) {
   const body = {
     topic_name: name,
     partitions_count: Number(partitions) || undefined,
     replication_factor: Number(replicas) || undefined,
-    configs: policy ? [{ name: 'cleanup.policy', value: policy }] : [],
+    configs: [{ name: 'cleanup.policy', value: policy }, { name: 'retention.ms', value: retention }].filter(config => config.value),
   };
   await ask('POST', v3('/topics'), { body });
   go(path`#/topics/${name}`);
@@ -44,6 +44,7 @@ export default function Topics({ query }) {
           <${Field} label="Partitions" name="partitions" type="number" min="1" placeholder="default" />
           <${Field} label="Replicas" name="replicas" type="number" min="1" placeholder="default" />
           <${Field} label="Old records" name="policy" options=${[['', 'default'], ['delete', 'are deleted'], ['compact', 'are compacted']]} />
+          <${Field} label="Retention" name="retention" placeholder="default, or 3d" pattern="-1|.*[a-z]" title="A duration with a unit, such as 12h or 3d, or -1 for no limit" />
         </div>
       <//>
     <//>

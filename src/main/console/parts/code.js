@@ -1,22 +1,24 @@
 // Keys, values and schemas as they are. JSON is coloured and indented token by token, never parsed and printed: that would round large
 // integers, and drop a field that is there twice.
-import { html } from '../lib/html.js';
-import { bytes as size } from '../lib/format.js';
+import { html, useMemo, useState } from '../lib/html.js';
+import { bytes as size, number } from '../lib/format.js';
 
-const TOKEN = /"(?:[^"\\]|\\.)*"?|\{\s*\}|\[\s*\]|[{}[\],:]|\s+|[^"{}[\],:\s]+/gs;
+const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"?|\{\s*\}|\[\s*\]|[{}[\],:]|\s+|[^"{}[\],:\s]+/gs;
 
 /** What has no shape of its own, looks like a space, or turns the text around. A joiner within an emoji is none of these. */
 const UNSEEN = /((?![\t\n ]|\u200d\p{Extended_Pictographic})[\p{Cc}\p{Cf}\p{Z}])/u;
 
 /** Beyond these, a page would hang. */
-const COLOURED_MAX = 50_000;
+export const COLOURED_MAX = 20_000;
 const DUMPED_MAX = 65_536;
 const DEPTH_MAX = 20;
 
 const hex = (value, digits = 2) => value.toString(16).padStart(digits, '0');
 
+const codePoint = character => `U+${hex(character.codePointAt(0), 4).toUpperCase()}`;
+
 function marked(text) {
-  return text.split(UNSEEN).map((part, i) => (i % 2 ? html`<mark>U+${hex(part.codePointAt(0), 4).toUpperCase()}</mark>` : part));
+  return text.split(UNSEEN).map((part, i) => (i % 2 ? html`<mark>${codePoint(part)}</mark>` : part));
 }
 
 function coloured(text) {
@@ -52,7 +54,30 @@ export function indented(text) {
 /** Within a line. */
 export const Text = ({ of }) => html`<bdi dir="ltr">${of.length > COLOURED_MAX ? of : /^\s*[{[]/.test(of) ? coloured(of) : marked(of)}</bdi>`;
 
-export const Code = ({ of }) => html`<pre tabindex="0"><${Text} of=${of} /></pre>`;
+/** Splits text into blocks, at line ends where there are any. The browser lays out only the blocks that are in view. */
+function blocks(text) {
+  const all = [];
+  for (let at = 0, end; at < text.length; at = end) {
+    const block = text.slice(at, at + COLOURED_MAX);
+    const isLast = at + block.length === text.length;
+    end = at + (isLast ? block.length : block.lastIndexOf('\n') + 1 || block.replace(/[\ud800-\udbff]$/, '').length);
+    all.push(text.slice(at, end));
+  }
+  return all;
+}
+
+/** Shows the beginning of a long text, and the rest on demand and without colours. */
+export function Code({ of }) {
+  const [first = '', ...rest] = useMemo(() => blocks(of), [of]);
+  const [expanded, expand] = useState();
+  const shown = useMemo(() => html`
+    <pre tabindex="0"><${Text} of=${first} />${expanded === of && rest.map(block => html`
+      <span class="block">${block.replace(new RegExp(UNSEEN, 'gu'), character => `‹${codePoint(character)}›`)}</span>`)}</pre>`, [of, expanded]);
+  return html`
+    ${shown}
+    ${rest.length > 0 && expanded !== of && html`
+      <div class="pager"><span class="muted">${number(of.length - first.length)} more characters</span><button onClick=${() => expand(of)}>Show the rest</button></div>`}`;
+}
 
 export const asHex = bytes => Array.from(bytes, byte => hex(byte)).join(' ');
 

@@ -1,7 +1,7 @@
 // Columns that tables of several pages have.
 import { html } from '../lib/html.js';
 import { path } from '../lib/address.js';
-import { duration, words } from '../lib/format.js';
+import { duration, number, words } from '../lib/format.js';
 import { Badge } from './layout.js';
 import { figure, sorted } from './table.js';
 
@@ -20,10 +20,13 @@ function Replica({ node, of: { in_sync, adding, removing } }) {
 export const REPLICAS = { label: 'Replicas', cell: row => row.replicas.map(node => html`<${Replica} node=${node} of=${row} />`) };
 
 /** How long the oldest unread record has waited, in milliseconds; null where that is not known. */
-export const lagMs = ({ lag, oldest_ms }, nowMs) => (lag === 0 ? 0 : oldest_ms === null ? null : Math.max(0, nowMs - oldest_ms));
+export const lagMs = ({ lag, oldest_ms }, nowMs) => (lag === 0 ? 0 : lag === null || oldest_ms === null ? null : Math.max(0, nowMs - oldest_ms));
+
+/** The lag of a partition or a group. Where it is unknown in some partitions, the others give a lower bound. */
+export const lagText = ({ lag, known_lag }) => (lag !== null ? number(lag) : known_lag ? `at least ${number(known_lag)}` : 'unknown');
 
 export const lagColumns = nowMs => [
-  sorted(figure('Lag', 'lag')),
+  { ...sorted(figure('Lag', 'lag')), cell: row => (row.lag === null ? html`<${Badge} tone="warning">${lagText(row)}<//>` : figure('Lag', 'lag').cell(row)) },
   { label: 'Behind by', isNumber: true, cell: row => html`<span class=${row.lag ? '' : 'muted'}>${duration(lagMs(row, nowMs))}</span>` },
 ];
 

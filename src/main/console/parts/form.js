@@ -76,11 +76,11 @@ function Dialog({ title, onClose, onSubmit, ...form }) {
     </dialog>`;
 }
 
-/** A button that opens a {@link Form} in a dialog. A text that `onSubmit` yields is announced. */
-export function Action({ label, look, title = label, submit = label, ...form }) {
+/** A button that opens a {@link Form} in a dialog. A text that `onSubmit` yields is announced. `onOpen` is awaited first. */
+export function Action({ label, look, title = label, submit = label, onOpen, ...form }) {
   const [isOpen, setOpen] = useState(false);
   return !session.read_only && html`
-    <button class=${look} onClick=${() => setOpen(true)}>${label}</button>
+    <button class=${look} onClick=${() => (onOpen ? onOpen().then(() => setOpen(true)) : setOpen(true))}>${label}</button>
     ${isOpen && html`<${Dialog} title=${title} submit=${submit} ...${form} onClose=${() => setOpen(false)} />`}`;
 }
 

@@ -1,12 +1,11 @@
 // Figures over time, drawn by uPlot, which is loaded only once a page has shown everything else.
-import { html, useEffect, useRef, useState } from '../lib/html.js';
+import { html, load, useEffect, useRef, useState } from '../lib/html.js';
 import { time, timestamp } from '../lib/format.js';
 
 const HEIGHT = 150;
 const SPAN_MS_MIN = 60_000;
 const DARK = matchMedia('(prefers-color-scheme: dark)');
 
-const load = (tag, attributes) => new Promise(onload => document.head.append(Object.assign(document.createElement(tag), attributes, { onload })));
 let library;
 
 function options(element, lines, format, point) {

@@ -1,13 +1,20 @@
 // The ways to write from the console: a new record, one again, a tombstone, and dead letters back to where they came from.
-import { html } from '../lib/html.js';
+import { html, useState } from '../lib/html.js';
 import { path } from '../lib/address.js';
-import { ask, v3 } from '../lib/api.js';
+import { ask, get, v3 } from '../lib/api.js';
 import { count, toBase64 } from '../lib/format.js';
 import { isJson } from './code.js';
-import { Action, Field } from './form.js';
+import { Action, Field, announce } from './form.js';
 import { Table } from './table.js';
 
-const FORMATS = [['STRING', 'Text or JSON'], ['BINARY', 'Bytes in Base64'], ['SCHEMA', 'JSON, by schema']];
+/** The node's serializers and deserializers for data that is not text. */
+export const BINARY_FORMATS = [
+  ['long', 'Long (8 bytes)'], ['int', 'Int (4 bytes)'], ['short', 'Short (2 bytes)'], ['double', 'Double (8 bytes)'], ['float', 'Float (4 bytes)'],
+  ['uuid', 'UUID (16 bytes)'], ['hex', 'Hexadecimal'], ['base64', 'Bytes in Base64'],
+];
+
+/** An input cannot hold a carriage return, and that of a key no line break at all: two formats keep them. */
+const FORMATS = [['string', 'Text or JSON'], ['crlf', 'Text with CR LF line ends'], ['escaped', 'Text in quotes, with \\n escapes'], ...BINARY_FORMATS];
 
 /** The bytes of the key or value of a record, or of a header; null where it has none. */
 export const base64Of = (record, part) => record[`${part}Base64`] ?? (record[part] === null ? null : toBase64(record[part]));
@@ -15,11 +22,52 @@ export const base64Of = (record, part) => record[`${part}Base64`] ?? (record[par
 /** As Kafka Connect, Kafka Streams and Spring mark them. */
 export const isDeadLetter = record => record.headers?.some(({ key }) => /^(__(connect|streams)\.errors\.topic|(kafka_dlt-|kafka_|x-)original-topic|(dead-letter|delayed-retry)-topic)$/.test(key));
 
+/** The format of a schema is the JSON field that names it in a request. */
+const isSchema = format => format.startsWith('"');
+
 /** A key or value of a request, as JSON text: what the user wrote is not parsed, or large integers would be rounded. */
-function data(format, text, schema) {
-  if (format !== 'SCHEMA') return JSON.stringify({ type: format, data: text });
-  if (!isJson(text)) throw new Error('What is to be written by a schema must be JSON');
-  return `{${schema ? `"schema_id": ${schema.id}` : '"subject_name_strategy": "TOPIC_NAME"'}, "data": ${text}}`;
+function data(format, text) {
+  if (isSchema(format)) {
+    if (!isJson(text)) throw new Error('What is to be written by a schema must be JSON');
+    return `{"serializer": "schema", ${format}, "data": ${text}}`;
+  }
+  if (format === 'crlf') return data('string', text.replace(/\r?\n/g, '\r\n'));
+  if (format !== 'escaped') return JSON.stringify({ serializer: format, data: text });
+  if (!isJson(text) || typeof JSON.parse(text) !== 'string') throw new Error('Text with escapes must be a JSON string, such as "two\\nlines"');
+  return data('string', JSON.parse(text));
+}
+
+/** The schemas of a topic's keys or values as [format, label]: that of the copied record first, then those of its subjects. */
+function schemasOf(part, topic, subjects, decoded) {
+  const id = decoded[`${part}Schema`]?.id;
+  const byRecordName = subject => part === 'value' && /^(?!(key|value)$)[\w.]+$/.test(subject.slice(topic.length + 1));
+  return [
+    ...(id === undefined ? [] : [[`"schema_id": ${id}`, `JSON, by schema ${id}`]]),
+    ...[...subjects.filter(subject => subject === `${topic}-${part}`), ...subjects.filter(byRecordName)]
+      .map(subject => [`"subject": ${JSON.stringify(subject)}`, `JSON, by schema ${subject}`]),
+  ];
+}
+
+/** The format and the text with which the form begins for a key or value. Together they stand for exactly its bytes. */
+function editable(part, decoded, schemas) {
+  const text = decoded[part] ?? '';
+  if (decoded[`${part}Schema`] || (!text && !(`${part}Base64` in decoded))) return [schemas[0]?.[0] ?? 'string', text];
+  if (`${part}Base64` in decoded) return ['base64', decoded[`${part}Base64`]];
+  if (decoded[`${part}Format`]) return [decoded[`${part}Format`], text];
+  if (!(part === 'key' ? /[\r\n]/ : /\r/).test(text)) return ['string', text];
+  return part === 'value' && !/\r(?!\n)|(?<!\r)\n/.test(text) ? ['crlf', text.replaceAll('\r', '')] : ['escaped', JSON.stringify(text)];
+}
+
+/** A header as a line of the form: `name` without a value, and `name=base64:...` with one that a line cannot hold. */
+function headerLine(header) {
+  const isText = typeof header.value === 'string' && !/^base64:|\p{Cc}/u.test(header.value);
+  const value = header.value === null ? '' : `=${isText ? header.value : `base64:${base64Of(header, 'value')}`}`;
+  return header.key.replace(/[\r\n]/g, ' ') + value;
+}
+
+function parseHeader(line) {
+  const [, name, equals, base64, value] = /^([^=]*)(=(base64:)?)?(.*)$/s.exec(line);
+  return { name, value: equals ? (base64 ? value : toBase64(value)) : null };
 }
 
 async function produce(topic, { partition, key, value, headers = [] }) {
@@ -31,43 +79,53 @@ async function produce(topic, { partition, key, value, headers = [] }) {
 
 /** A form for a record; one that is given, `raw` and `decoded`, is what it begins with. */
 export function Produce({ topic, label, look, raw = {}, decoded = {} }) {
-  const format = part => (decoded[`${part}Schema`] ? 'SCHEMA' : `${part}Base64` in decoded ? 'BINARY' : 'STRING');
-  const text = part => decoded[`${part}Base64`] ?? decoded[part] ?? '';
-  // Inputs drop or change line breaks, and an empty key looks like none: what is not touched keeps its bytes.
-  const shown = { key: text('key').replace(/[\r\n]/g, ''), value: text('value').replace(/\r\n?/g, '\n') };
-  const entered = (part, fields) => {
-    const isKept = raw.topic && raw[part] !== null && fields[part] === shown[part] && fields[`${part}Format`] === format(part);
-    if (isKept) return data('BINARY', base64Of(raw, part));
-    return part === 'key' && fields.key === '' ? null : data(fields[`${part}Format`], fields[part], decoded[`${part}Schema`]);
+  const [subjects, setSubjects] = useState([]);
+  const [chosen, setChosen] = useState({});
+  const open = async () => {
+    setChosen({});
+    await get('/subjects', { subjectPrefix: `${topic}-` }).then(setSubjects, failure => announce(`The topic's schemas are unknown: ${failure.message}`));
   };
-  // A header whose line is not touched keeps its bytes, whatever they are.
-  const kept = (raw.headers ?? []).map(header => [`${header.key}=${header.valueBase64 ?? header.value ?? ''}`.replace(/[\r\n]/g, ' '), { name: header.key, value: base64Of(header, 'value') }]);
-  const header = line => {
-    const [, name, value] = /^([^=]*)=?(.*)$/s.exec(line);
-    return new Map(kept).get(line) ?? { name, value: toBase64(value) };
+  const [key, value] = ['key', 'value'].map(part => {
+    const schemas = schemasOf(part, topic, subjects, decoded);
+    const [format, text] = editable(part, decoded, schemas);
+    return { part, schemas, format, text };
+  });
+  // What is not edited keeps its bytes. That also tells an empty key from none.
+  const entered = ({ part, format, text }, fields) => {
+    const isKept = raw.topic && raw[part] !== null && fields[part] === text && fields[`${part}Format`] === format;
+    if (isKept) return data('base64', base64Of(raw, part));
+    return part === 'key' && fields.key === '' ? null : data(fields[`${part}Format`], fields[part]);
   };
+  // A header whose line is not edited keeps its name, even one with a line break or an equals sign.
+  const kept = (raw.headers ?? []).map(header => [headerLine(header), { name: header.key, value: base64Of(header, 'value') }]);
+  const header = line => new Map(kept).get(line) ?? parseHeader(line);
+  const formatField = ({ part, schemas, format }) => html`
+    <${Field} label="The ${part} is" name="${part}Format" value=${format} options=${[...schemas, ...FORMATS]}
+      onChange=${event => setChosen({ ...chosen, [part]: event.target.value })} />`;
+  const warning = ({ part, schemas, format }) => schemas.length > 0 && !isSchema(chosen[part] ?? format) && html`
+    <p class="notice warning" role="alert">The ${part}s of this topic have a schema. Consumers that expect it will fail on a ${part} in this format.</p>`;
   const submit = fields => produce(topic, {
     partition: fields.partition === '' ? null : Number(fields.partition),
-    key: entered('key', fields),
-    value: fields.tombstone ? null : entered('value', fields),
+    key: entered(key, fields),
+    value: fields.tombstone ? null : entered(value, fields),
     headers: fields.headers.split(/\r?\n/).filter(Boolean).map(header),
   });
   return html`
-    <${Action} label=${label} look=${look} title="Produce to ${topic}" submit="Produce" onSubmit=${submit}>
-      <${Field} label="Key" name="key" value=${shown.key} placeholder="none" />
-      <${Field} label="Value" name="value" value=${shown.value} rows="7" />
+    <${Action} label=${label} look=${look} title="Produce to ${topic}" submit="Produce" onOpen=${open} onSubmit=${submit}>
+      <${Field} label="Key" name="key" value=${key.text} placeholder="none" />
+      <${Field} label="Value" name="value" value=${value.text} rows="7" />
       <label class="check"><input type="checkbox" name="tombstone" defaultChecked=${raw.value === null} />No value: a tombstone</label>
       <div class="fields">
-        <${Field} label="The key is" name="keyFormat" value=${format('key')} options=${FORMATS} />
-        <${Field} label="The value is" name="valueFormat" value=${format('value')} options=${FORMATS} />
+        ${[key, value].map(formatField)}
         <${Field} label="Partition" name="partition" value=${raw.partition} type="number" min="0" placeholder="by key" />
       </div>
-      <${Field} label="Headers" name="headers" value=${kept.map(([line]) => line).join('\n')} rows="2" placeholder="name=value, one a line" />
+      ${[key, value].map(warning)}
+      <${Field} label="Headers" name="headers" value=${kept.map(([line]) => line).join('\n')} rows="2" placeholder="name=value or name=base64:AAAAKg==, one a line" />
     <//>`;
 }
 
 export function Tombstone({ record }) {
-  const submit = () => produce(record.topic, { partition: record.partition, key: data('BINARY', base64Of(record, 'key')), value: null });
+  const submit = () => produce(record.topic, { partition: record.partition, key: data('base64', base64Of(record, 'key')), value: null });
   return html`
     <${Action} label="Tombstone" title="Write a tombstone for this key" submit="Write tombstone" isDangerous onSubmit=${submit}>
       <p>A record with this key and no value goes to partition ${record.partition}. Where the topic is compacted, that deletes the key.</p>

@@ -18,10 +18,13 @@ const SOURCES = {
 /** Kafka writes its documentation in HTML. */
 const plain = documentation => (documentation ?? '').replace(/<\/?code>/g, '`').replace(/<\/?a\b[^>]*>/g, '').replace(/<\/?[a-z][^>]*>/g, ' ');
 
+const UNITS_MS = { ms: 1, seconds: 1000, minutes: 6e4, hours: 36e5 };
+
 /** 604800000 as "7 days". */
 function inUnits({ name, value }) {
-  if (!(value >= 1000 && value < Number.MAX_SAFE_INTEGER)) return null;
-  return name.endsWith('.ms') ? duration(Number(value)) : name.endsWith('.bytes') && bytes(Number(value));
+  const amount = value * (UNITS_MS[name.split('.').at(-1)] ?? 1);
+  if (!(amount >= 1000 && amount < Number.MAX_SAFE_INTEGER)) return null;
+  return name.split('.').at(-1) in UNITS_MS ? duration(amount) : name.endsWith('.bytes') && bytes(amount);
 }
 
 function Setting({ setting, scopes }) {
@@ -38,7 +41,8 @@ function Setting({ setting, scopes }) {
   };
   const form = html`
     <${Form} submit="Save" onCancel=${() => setEdited(false)} onSubmit=${fields => change('PUT', fields.scope ?? scopes[0].path, { value: fields.value })}>
-      <${Field} label="New value" name="value" value=${value} type=${setting.is_sensitive ? 'password' : 'text'} />
+      <${Field} label="New value" name="value" value=${value} type=${setting.is_sensitive ? 'password' : 'text'}
+        hint=${name.endsWith('.ms') && 'Milliseconds, or with units: 30s, 15m, 12h, 3d'} />
       ${scopes.length > 1 && html`<${Field} label="For" name="scope" value=${setIn?.path} options=${scopes.map(scope => [scope.path, scope.label])} />`}
     <//>`;
   return html`

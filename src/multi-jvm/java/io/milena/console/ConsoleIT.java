@@ -6,6 +6,7 @@ import io.milena.node.Await;
 import io.milena.node.TestNode;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -14,9 +15,12 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
@@ -156,7 +160,7 @@ class ConsoleIT {
     visitor.enter();
     visitor.sees("Invalid value soon");
     assertThat(visitor.takeErrors()).singleElement().asString().contains("400");
-    visitor.type("New value", "7200000");
+    visitor.type("New value", "2h");
     visitor.enter();
     visitor.sees("retention.ms set for this topic", "7200000 2 h");
     Await.until(
@@ -201,7 +205,9 @@ class ConsoleIT {
     visitor.type("JSON field", "customer.id=0");
     visitor.enter();
     visitor.sees("3 records shown, searched all 82");
-    visitor.press("Download");
+    visitor.press("Download CSV");
+    assertThat(visitor.downloaded("orders.csv")).hasSize(4);
+    visitor.press("Download JSON");
     assertThat(visitor.downloaded("orders.ndjson"))
         .hasSize(3)
         .allMatch(line -> line.matches(".*\"order-[48]?0\".*"));
@@ -247,6 +253,14 @@ class ConsoleIT {
     assertThat(read("notes", 1, 0))
         .extracting(ConsumerRecord::key, ConsumerRecord::value)
         .containsExactly("two\nlines", "dear\r\nall");
+    visitor.press("Edit a copy");
+    visitor.type("Key", "\"three\\nlines\"");
+    visitor.type("Value", "hello\nall");
+    visitor.type("Partition", "2");
+    visitor.enter();
+    assertThat(read("notes", 2, 0))
+        .extracting(ConsumerRecord::key, ConsumerRecord::value)
+        .containsExactly("three\nlines", "hello\r\nall");
 
     visitor.whileAway(() -> {
       admin.deleteTopics(List.of("notes")).all().get();
@@ -344,9 +358,137 @@ class ConsoleIT {
     visitor.sees("{\"cents\":1}");
     visitor.press("Produce");
     visitor.type("Value", "{\"cents\": 9007199254740993}");
-    visitor.choose("The value is", 'j');
     visitor.press("Produce");
     visitor.sees("{\"cents\":9007199254740993}");
+  }
+
+  @Test
+  @Order(LATE)
+  void decimalsAreWrittenAndSearchedAsNumbersAndSchemaVersionsAreCompared() throws Exception {
+    String schema =
+        """
+        {"type":"record","name":"Sale","fields":[
+          {"name":"total","type":{"type":"bytes","logicalType":"decimal","precision":10,"scale":2}}%s]}\
+        """;
+    create("sales");
+    visitor.open("/schemas");
+    visitor.press("New schema");
+    visitor.type("Subject", "sales-value");
+    visitor.type("Schema", schema.formatted(""));
+    visitor.press("Register");
+    visitor.press("New version");
+    visitor.type(
+        "Schema",
+        schema.formatted(
+            ",{\"name\":\"day\",\"type\":[\"null\",{\"type\":\"int\",\"logicalType\":\"date\"}],\"default\":null}"));
+    visitor.press("Register");
+    visitor.sees("Version 2");
+    visitor.choose("Compare with", 'v');
+    visitor.sees("Changes from version 1 to version 2", "+ \"name\": \"day\"", "0 lines removed");
+    visitor.inspect("schema-diff");
+
+    visitor.open("/topics/sales/records");
+    visitor.press("Produce");
+    visitor.type("Key", "42");
+    visitor.type("Value", "{\"total\": 498.5, \"day\": \"2026-01-31\"}");
+    visitor.choose("The key is", 'l');
+    visitor.press("Produce");
+    visitor.sees("42 long {\"total\":498.50,\"day\":\"2026-01-31\"}");
+    visitor.press("Produce");
+    visitor.choose("The value is", 't');
+    visitor.sees("The values of this topic have a schema");
+    visitor.inspect("produce-warning");
+    visitor.press("Cancel");
+
+    visitor.type("JSON field", "total => 498");
+    visitor.enter();
+    visitor.sees("'=>' is not an operator");
+    assertThat(visitor.takeErrors()).isNotEmpty().allMatch(error -> error.contains("400"));
+    visitor.type("JSON field", "$.total > 498");
+    visitor.enter();
+    visitor.sees("1 record shown");
+    visitor.choose("Key deserializer", 'h');
+    visitor.press("000000000000002a");
+    visitor.sees("\"total\": 498.50");
+    visitor.inspect("records-typed");
+  }
+
+  @Test
+  void timesAreTypedInTheZoneInWhichTheyAreShown() throws Exception {
+    create("events");
+    long noonMs = Instant.parse("2026-07-01T12:00:00Z").toEpochMilli();
+    admin
+        .incrementalAlterConfigs(
+            Map.of(
+                new ConfigResource(ConfigResource.Type.TOPIC, "events"),
+                List.of(
+                    new AlterConfigOp(
+                        new ConfigEntry("retention.ms", "-1"), AlterConfigOp.OpType.SET))))
+        .all()
+        .get();
+    producer.send(new ProducerRecord<>("events", 0, noonMs - 1, null, "early")).get();
+    producer.send(new ProducerRecord<>("events", 0, noonMs, null, "noon")).get();
+    visitor.open("/topics/events/records", "Europe/Berlin", "2026-07-01 14:00:00.000 +02:00");
+    for (String typed : List.of("2026-07-01 14:00:00.000 +02:00", "2026-07-01 14:00")) {
+      visitor.open("/topics/events/records", "2 records shown");
+      visitor.type("From offset or time", typed);
+      visitor.enter();
+      visitor.sees("1 record shown", "noon");
+    }
+
+    admin
+        .alterConsumerGroupOffsets(
+            "replay",
+            Map.of(new TopicPartition("events", 0), new OffsetAndMetadata(Long.MAX_VALUE - 1)))
+        .all()
+        .get();
+    visitor.open("/groups/replay", "9,223,372,036,854,775,806");
+    visitor.press("Reset offsets");
+    visitor.type("To", "2026-07-01 14:00");
+    visitor.press("Preview");
+    visitor.sees("806 1 reads 9,223,372,036,854,775,805 again");
+    visitor.press("Cancel");
+  }
+
+  @Test
+  void aLargeRecordIsRenderedOnDemandAndAnAbortedOneIsMarked() throws Exception {
+    create("catalogs");
+    String large = "[" + "{\"a\":[1,2],\"b\":\"x\"},".repeat(45_000) + "\"the end\"]";
+    try (var transactional = nodes.getFirst().producer(Map.of("transactional.id", "catalogs"))) {
+      transactional.initTransactions();
+      transactional.beginTransaction();
+      transactional.send(new ProducerRecord<>("catalogs", "large", large)).get();
+      visitor.open("/topics/catalogs/records", "large pending");
+      transactional.abortTransaction();
+    }
+    visitor.sees("large aborted");
+    visitor.press("large");
+    visitor.sees("Its transaction was aborted", "more characters");
+    String shown = "document.querySelectorAll('.opened pre')[1].textContent";
+    assertThat(visitor.evaluate(shown + ".length").asInt()).isLessThanOrEqualTo(20_000);
+    visitor.inspect("record-large");
+    visitor.press("Show the rest");
+    visitor.seesNo("more characters");
+    assertThat(visitor.evaluate(shown + ".replace(/\\s/g, '')").asText())
+        .isEqualTo(large.replace(" ", ""));
+  }
+
+  @Test
+  void lagWithoutACommitIsShownAsUnknown() throws Exception {
+    create("refunds");
+    orders("refunds", 0, 30);
+    try (KafkaConsumer<String, String> consumer =
+        nodes.getFirst().consumer(Map.of("group.id", "refunding", "enable.auto.commit", "false"))) {
+      consumer.subscribe(List.of("refunds"));
+      while (consumer.assignment().isEmpty()) {
+        consumer.poll(Duration.ofMillis(100));
+      }
+      consumer.commitSync(Map.of(new TopicPartition("refunds", 0), new OffsetAndMetadata(10)));
+      visitor.open("/groups", "refunding Stable refunds 1 unknown –");
+      visitor.press("refunding");
+      visitor.sees("Lag unknown 2 partitions", "has no committed offset in refunds-1 and 1 more");
+      visitor.inspect("group-unknown");
+    }
   }
 
   @Test
@@ -373,7 +515,7 @@ class ConsoleIT {
   }
 
   @Test
-  @Order(LATE)
+  @Order(LATE + 1)
   void theOverviewMovesAndWhatALostNodeStopsIsExplained() throws Exception {
     admin.createTopics(List.of(new NewTopic("audit", Map.of(0, List.of(3))))).all().get();
 

@@ -50,6 +50,8 @@ public final class Visitor implements AutoCloseable {
     browser.call(
         "Browser.setDownloadBehavior",
         Map.of("behavior", "allow", "downloadPath", downloads.toString()));
+    // A zone other than UTC exposes times that are shown in one zone and parsed in another.
+    browser.call("Emulation.setTimezoneOverride", Map.of("timezoneId", "Europe/Berlin"));
     look(1280, "light");
   }
 
