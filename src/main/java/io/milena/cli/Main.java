@@ -6,6 +6,9 @@ import io.milena.cli.cluster.ClusterCommand;
 import io.milena.cli.cluster.ReadyCommand;
 import io.milena.cli.connect.ConnectCommand;
 import io.milena.cli.groups.GroupsCommand;
+import io.milena.cli.kafka.KafkaAclsCommand;
+import io.milena.cli.kafka.KafkaConfigsCommand;
+import io.milena.cli.kafka.KafkaStorageCommand;
 import io.milena.cli.kafka.KafkaTools;
 import io.milena.cli.log.LogCommand;
 import io.milena.cli.perf.PerfCommand;
@@ -56,6 +59,9 @@ import picocli.CommandLine.ScopeType;
       CompletionCommand.class,
       TrainCommand.class,
       HttpTrainCommand.class,
+      KafkaAclsCommand.class,
+      KafkaConfigsCommand.class,
+      KafkaStorageCommand.class,
       HelpCommand.class
     },
     exitCodeListHeading = "%nExit codes:%n",

@@ -23,7 +23,13 @@ public final class ScramPasswords {
 
   /** Of a new password, with a salt of its own and as many iterations as Kafka's tools choose. */
   public static ScramCredentialImage credential(ScramMechanism mechanism, String password) {
-    ScramCredential credential = formatter(mechanism).generateCredential(password, ITERATIONS);
+    return credential(mechanism, password, ITERATIONS);
+  }
+
+  /** Derives the credential for a new password, with a random salt. */
+  public static ScramCredentialImage credential(
+      ScramMechanism mechanism, String password, int iterations) {
+    ScramCredential credential = formatter(mechanism).generateCredential(password, iterations);
     return new ScramCredentialImage(
         credential.salt(), credential.storedKey(), credential.serverKey(), credential.iterations());
   }

@@ -2,6 +2,7 @@ package io.milena.cli.kafka;
 
 import io.milena.cli.CliException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -69,14 +70,58 @@ public final class KafkaTools {
    * @throws CliException for a tool or an option that has no counterpart
    */
   public static List<String> translate(List<String> arguments) {
+    List<String> expanded = expand(arguments);
+    if (hasOwnCommand(expanded)) {
+      return expanded.stream()
+          .map(each -> each.equals("--bootstrap-server") ? "--bootstrap" : each)
+          .toList();
+    }
     KafkaTools tools = new KafkaTools(arguments.getFirst());
-    tools.read(arguments.subList(1, arguments.size()));
+    tools.read(expanded.subList(1, expanded.size()));
     tools.translate();
     tools.option("bootstrap-server", "--bootstrap");
     tools.option("command-config", "--command-config");
     tools.option("command-property", "--property");
     tools.refuseRest();
     return tools.command;
+  }
+
+  /** Splits {@code --name=value}, and replaces the short forms of {@code kafka-configs}. */
+  private static List<String> expand(List<String> arguments) {
+    boolean isConfigs = arguments.getFirst().equals("kafka-configs");
+    List<String> expanded = new ArrayList<>();
+    for (String argument : arguments) {
+      boolean isSplit =
+          argument.startsWith("--bootstrap-server=") || (isConfigs && argument.startsWith("--"));
+      for (String part : isSplit ? argument.split("=", 2) : new String[] {argument}) {
+        if (isConfigs && part.matches("--(topic|user|client|ip)(-defaults)?")) {
+          String type = part.substring(2).replace("-defaults", "") + "s";
+          expanded.addAll(
+              List.of(
+                  "--entity-type",
+                  type,
+                  part.endsWith("-defaults") ? "--entity-default" : "--entity-name"));
+        } else {
+          expanded.add(part);
+        }
+      }
+    }
+    return expanded;
+  }
+
+  /** Whether a hidden command takes the tool's own options, because no other command matches. */
+  private static boolean hasOwnCommand(List<String> arguments) {
+    return switch (arguments.getFirst()) {
+      case "kafka-acls", "kafka-storage" -> true;
+      case "kafka-configs" ->
+          Collections.indexOfSubList(arguments, List.of("--entity-type", "topics")) < 0;
+      default -> false;
+    };
+  }
+
+  /** Splits the value of {@code --add-config}. Commas in brackets belong to a value: a=[b,c],d=e */
+  static List<String> splitConfigs(String configs) {
+    return List.of(configs.strip().split("\\s*,(?![^\\[]*])\\s*"));
   }
 
   private void read(List<String> arguments) {
@@ -196,17 +241,14 @@ public final class KafkaTools {
   }
 
   private void configs() {
-    if (!required("entity-type").equals("topics")) {
-      throw unknown("only --entity-type topics is here");
-    }
+    required("entity-type");
     if (flag("describe")) {
       command.addAll(List.of("topics", "describe", required("entity-name")));
     } else if (flag("alter")) {
       command.addAll(List.of("topics", "alter", required("entity-name")));
-      // A value with commas stands in brackets: a=[b,c],d=e
       value("add-config")
           .ifPresent(configs -> {
-            for (String config : configs.split(",(?![^\\[]*])")) {
+            for (String config : splitConfigs(configs)) {
               command.addAll(List.of("--config", config.replaceFirst("=\\[(.*)]$", "=$1")));
             }
           });

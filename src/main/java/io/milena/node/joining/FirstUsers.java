@@ -1,11 +1,13 @@
 package io.milena.node.joining;
 
 import io.milena.metadata.command.MetadataCommand.ScramChange;
+import io.milena.metadata.image.security.ScramCredentialImage;
 import io.milena.node.certificates.ClientProperties;
 import io.milena.node.settings.NodeConfig;
 import io.milena.node.settings.SecuredDefaults;
 import io.milena.node.settings.StartupException;
 import io.milena.security.ScramPasswords;
+import io.milena.wire.login.Credentials;
 import java.io.IOException;
 import java.io.Reader;
 import java.nio.file.Files;
@@ -16,11 +18,13 @@ import java.util.Optional;
 import java.util.Properties;
 import java.util.TreeMap;
 import org.apache.kafka.clients.admin.ScramMechanism;
+import org.apache.kafka.common.security.scram.ScramCredential;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Who can log in to a cluster that has no users yet: else nobody could make the first. They are in
  * the file that {@code milena.users.file} names, NAME=PASSWORD a line, and are made before the node
- * serves anybody.
+ * serves anybody. {@link FormattedUsers} adds those of {@code kafka-storage format}.
  */
 public final class FirstUsers {
 
@@ -61,6 +65,35 @@ public final class FirstUsers {
                     Optional.of(ScramPasswords.credential(mechanism, password.toString()))));
           }
         });
+    for (ScramChange formatted : FormattedUsers.read(config.dataDirectory())) {
+      if (!passwords.containsKey(formatted.user())) {
+        users.add(formatted);
+      }
+    }
     return users;
+  }
+
+  /**
+   * Returns the credentials with which new nodes authenticate each other before any has metadata.
+   */
+  static Credentials credentials(NodeConfig config) {
+    List<ScramChange> users = of(config);
+    return new Credentials() {
+      @Override
+      public @Nullable ScramCredential credential(String mechanism, String user) {
+        return users.stream()
+            .filter(each ->
+                each.user().equals(user) && each.mechanism().mechanismName().equals(mechanism))
+            .flatMap(each -> each.credential().stream())
+            .map(ScramCredentialImage::toKafka)
+            .findFirst()
+            .orElse(null);
+      }
+
+      @Override
+      public @Nullable Token token(String id) {
+        return null;
+      }
+    };
   }
 }

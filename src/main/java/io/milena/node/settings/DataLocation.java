@@ -43,6 +43,28 @@ public final class DataLocation {
   }
 
   /**
+   * Returns the data directory of a node with these configuration files, for a tool that prepares
+   * it.
+   *
+   * @param otherwise the data directory if the files specify none
+   * @throws StartupException if a file is unreadable, or as {@link #checkOwnership} does
+   */
+  public static Path checked(List<Path> files, Path otherwise) {
+    StartOptions options =
+        new StartOptions(
+            otherwise,
+            Optional.empty(),
+            Optional.empty(),
+            Optional.empty(),
+            Optional.empty(),
+            files,
+            Map.of());
+    Path data = of(options, System.getenv()).orElse(otherwise);
+    checkOwnership(data, Sources.of(options, System.getenv()).kafka());
+    return data;
+  }
+
+  /**
    * Checks every directory that a node is configured with, before anything is written.
    *
    * @param kafka the settings with Kafka's names

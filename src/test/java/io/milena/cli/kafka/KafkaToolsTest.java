@@ -46,6 +46,10 @@ class KafkaToolsTest {
           groups reset-offsets g --topic t --shift-by -100 --execute
       kafka-configs --alter --entity-type topics --entity-name t --add-config a=[b,c],d=e
           topics alter t --config a=b,c --config d=e
+      kafka-configs --describe --topic=t
+          topics describe t
+      kafka-configs --describe --user-defaults --client c --bootstrap-server=b:1
+          kafka-configs --describe --entity-type users --entity-default --entity-type clients --entity-name c --bootstrap b:1
       """;
 
   static Stream<Arguments> calls() {
@@ -63,13 +67,13 @@ class KafkaToolsTest {
   @ParameterizedTest
   @ValueSource(
       strings = {
-        "kafka-acls --list",
+        "kafka-log-dirs --describe",
         "kafka-topics --topic t",
         "kafka-topics --create --partitions 1",
         "kafka-topics --list --zookeeper zookeeper:2181",
         "kafka-topics --list --bootstrap-server",
         "kafka-console-consumer --topic t --property print.offset=true",
-        "kafka-configs --describe --entity-type users"
+        "kafka-configs --describe --entity-type topics"
       })
   void whatHasNoCounterpartIsRefused(String kafka) {
     assertThatThrownBy(() -> KafkaTools.translate(List.of(kafka.split(" "))))
