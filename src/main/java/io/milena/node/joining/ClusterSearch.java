@@ -181,10 +181,11 @@ final class ClusterSearch {
   }
 
   private Listening listen() {
+    Credentials credentials = FirstUsers.credentials(config);
     Listening listening = new Listening(new ArrayList<>());
     for (KafkaListener own : config.listeners().all()) {
       ListenAddress address =
-          config.security().address(own, SaslSettings.logins(config, own, Credentials.NONE));
+          config.security().address(own, SaslSettings.logins(config, own, credentials));
       try {
         listening
             .servers()

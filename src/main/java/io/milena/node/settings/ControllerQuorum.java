@@ -2,7 +2,9 @@ package io.milena.node.settings;
 
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.Stream;
+import org.apache.kafka.common.network.ListenerName;
 
 /**
  * The other nodes, as far as Kafka's settings name them: where every node is a controller, too, the
@@ -30,5 +32,29 @@ final class ControllerQuorum {
             .distinct()
             .toList();
     return names.size() > 1 ? names : List.of();
+  }
+
+  /**
+   * Returns the settings with those of the inter-broker listener applied to the controller
+   * listeners, because new nodes connect there with the inter-broker protocol and credentials. The
+   * SASL settings are replaced, and a controller listener's own TLS settings take precedence.
+   */
+  static Map<String, String> withListenerSecurity(
+      Map<String, String> kafka, ListenerSettings listeners) {
+    if (names(kafka).isEmpty()) {
+      return kafka;
+    }
+    Map<String, String> all = new TreeMap<>(kafka);
+    String source = new ListenerName(listeners.betweenNodes().name()).configPrefix();
+    for (String name : ListenerSettings.controllerNames(kafka)) {
+      String target = new ListenerName(name).configPrefix();
+      all.keySet().removeIf(key -> key.startsWith(target) && key.contains(".sasl."));
+      kafka.forEach((key, value) -> {
+        if (key.startsWith(source) && (key.contains(".sasl.") || key.contains(".ssl."))) {
+          all.putIfAbsent(target + key.substring(source.length()), value);
+        }
+      });
+    }
+    return all;
   }
 }

@@ -53,8 +53,7 @@ public record ListenerSettings(
             .map(given -> "PLAINTEXT://" + HostPort.parse("--kafka", given))
             .orElseGet(
                 () -> kafka.getOrDefault(LISTENERS, "PLAINTEXT://127.0.0.1:" + DEFAULT_PORT));
-    Set<String> ofControllers =
-        names(kafka.getOrDefault(OF_CONTROLLERS, "")).collect(Collectors.toSet());
+    Set<String> ofControllers = controllerNames(kafka);
     Map<String, HostPort> bound = addresses(LISTENERS, listeners);
     Map<String, HostPort> controllers = new LinkedHashMap<>(bound);
     controllers.keySet().retainAll(ofControllers);
@@ -123,6 +122,11 @@ public record ListenerSettings(
             .collect(Collectors.joining(",")),
         BETWEEN_NODES,
         betweenNodes.name());
+  }
+
+  /** Returns {@code controller.listener.names} in upper case. */
+  static Set<String> controllerNames(Map<String, String> kafka) {
+    return names(kafka.getOrDefault(OF_CONTROLLERS, "")).collect(Collectors.toSet());
   }
 
   private static Stream<String> names(String value) {

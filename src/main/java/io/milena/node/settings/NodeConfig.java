@@ -52,11 +52,11 @@ public record NodeConfig(
    */
   public static NodeConfig load(StartOptions options) {
     Sources sources = Sources.of(options, System.getenv());
-    Map<String, String> kafka = sources.kafka();
     Config akka = sources.merged().withFallback(DEFAULTS).resolve();
     boolean isSecured = akka.getBoolean(SecuredDefaults.SECURE);
     ListenerSettings listeners =
-        ListenerSettings.of(kafka, isSecured ? Optional.empty() : options.kafka());
+        ListenerSettings.of(sources.kafka(), isSecured ? Optional.empty() : options.kafka());
+    Map<String, String> kafka = ControllerQuorum.withListenerSecurity(sources.kafka(), listeners);
     String httpAddress = options.http().orElseGet(() -> akka.getString("milena.http"));
     HostPort http =
         switch (httpAddress) {
