@@ -26,7 +26,7 @@ inside() {  # inside DIR HOME COMMAND...: in namespaces of its own
   mount -o remount,bind,ro "$root/opt/milena"
   [[ -d $root/etc/confluent ]] || chroot "$root" /opt/milena/deploy/docker/install.sh
   exec chroot --userspec=1000:0 "$root" env -i "PATH=/opt/milena/bin:/opt/kafka/bin:/usr/local/bin:/usr/bin:/bin:/sbin:/usr/sbin" \
-    HOME=/tmp MILENA_BUILD=off MILENA_AOT=off "$@"
+    HOME=/tmp MILENA_DATA=/var/lib/kafka/data MILENA_BUILD=off MILENA_AOT=off "$@"
 }
 export -f inside
 exec unshare --mount --pid --fork --kill-child --uts --net --ipc bash -c 'inside "$@"' rehearse "$dir" "$home" "$@"

@@ -4,38 +4,22 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Properties;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What the container's {@code configure} makes of its environment; it is run by bash as it is. */
 class ContainerConfigurationTest {
 
-  private static final Path CONFIGURE = Path.of("deploy/docker/scripts/configure").toAbsolutePath();
-
   @TempDir Path directory;
 
   private Map<String, String> configured(Map<String, String> environment) throws Exception {
-    Path file = directory.resolve("kafka.properties");
-    ProcessBuilder builder =
-        new ProcessBuilder(
-            "bash",
-            CONFIGURE.toString(),
-            file.toString(),
-            directory.resolve("server.properties").toString());
-    builder.environment().keySet().removeIf(name -> !name.equals("PATH"));
-    builder.environment().putAll(environment);
-    Process process = builder.redirectErrorStream(true).start();
-    String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    assertThat(process.waitFor(60, TimeUnit.SECONDS)).isTrue();
-    assertThat(process.exitValue()).as(output).isZero();
-    return read(file);
+    ContainerScripts.configure(0, directory, environment);
+    return read(directory.resolve("kafka.properties"));
   }
 
   private static Map<String, String> read(Path file) throws IOException {
@@ -54,7 +38,7 @@ class ContainerConfigurationTest {
         configured(
             Map.of(
                 "KAFKA_LOG_DIRS", "/data",
-                "KAFKA_LISTENERS", "INSIDE://:19092,OUTSIDE://:9092",
+                "KAFKA_LISTENERS", "INSIDE://:19092,OUTSIDE://:9092,",
                 "KAFKA_A__B___C_D", "x=1,",
                 "KAFKA_CFG_NUM_PARTITIONS", "3",
                 "KAFKA_BROKER_RACK", "",
@@ -64,9 +48,88 @@ class ContainerConfigurationTest {
             Map.entry("log.dirs", "/data"),
             Map.entry("listeners", "INSIDE://:19092,OUTSIDE://:9092"),
             Map.entry("milena.http", "off"),
-            Map.entry("a_b-c.d", "x=1"),
+            Map.entry("a_b-c.d", "x=1,"),
             Map.entry("num.partitions", "3"),
             Map.entry("milena.cluster.id", "4L6g3nShT-eMCtK--X86sw"));
+  }
+
+  @Test
+  void namesAndValuesArriveUnchanged() throws Exception {
+    assertThat(
+            configured(
+                Map.of(
+                    "KAFKA_LISTENER_NAME_TLS-EXT_SSL_CLIENT_AUTH", "required",
+                    "KAFKA_num.partitions", "3",
+                    "KAFKA_CFG_LISTENER_NAME_SASL_SSL_SSL_CLIENT_AUTH", "required",
+                    "KAFKA_SSL_ENDPOINT_IDENTIFICATION_ALGORITHM", "",
+                    "KAFKA_SSL_KEY_PASSWORD", "a\\\\b\\n $x & *,\\",
+                    "KAFKA_SSL_PRINCIPAL_MAPPING_RULES", "RULE:^CN=(\\w+)\\.net$/$1/",
+                    "KAFKA_SUPER_USERS", "User:a;\nUser:b")))
+        .containsEntry("listener.name.tls-ext.ssl.client.auth", "required")
+        .containsEntry("num.partitions", "3")
+        .containsEntry("listener.name.sasl_ssl.ssl.client.auth", "required")
+        .containsEntry("ssl.endpoint.identification.algorithm", "")
+        .containsEntry("ssl.key.password", "a\\\\b\\n $x & *,\\")
+        .containsEntry("ssl.principal.mapping.rules", "RULE:^CN=(\\w+)\\.net$/$1/")
+        .containsEntry("super.users", "User:a;\nUser:b");
+  }
+
+  @Test
+  void escapesThatKafkasImagesRequireKeepTheirMeaning() throws Exception {
+    assertThat(
+            configured(
+                Map.of(
+                    "KAFKA_SASL_JAAS_CONFIG", "Module required \\\n  username=\\\"a\\\";",
+                    "KAFKA_SSL_KEYSTORE_KEY", "-----BEGIN KEY-----\\nAB\\n-----END KEY-----",
+                    "KAFKA_SSL_PRINCIPAL_MAPPING_RULES", "RULE:(\\\\w+)/$1/")))
+        .containsEntry("sasl.jaas.config", "Module required username=\"a\";")
+        .containsEntry("ssl.keystore.key", "-----BEGIN KEY-----\nAB\n-----END KEY-----")
+        .containsEntry("ssl.principal.mapping.rules", "RULE:(\\w+)/$1/");
+  }
+
+  @Test
+  void passwordFilesMayContainAnyCharacter() throws Exception {
+    Path secrets = Files.createDirectories(directory.resolve("etc/kafka/secrets"));
+    Files.writeString(secrets.resolve("key"), "pä€🔑\\ss\n");
+    assertThat(configured(Map.of("KAFKA_SSL_KEY_CREDENTIALS", "key")))
+        .containsEntry("ssl.key.password", "pä€🔑\\ss")
+        .doesNotContainKey("ssl.key.credentials");
+  }
+
+  @Test
+  void incompleteSecuritySettingsAreRejected() throws Exception {
+    assertThat(
+            ContainerScripts.configure(
+                2, directory, Map.of("KAFKA_SSL_KEYSTORE_FILENAME", "missing.jks")))
+        .contains("/etc/kafka/secrets/missing.jks");
+    assertThat(
+            ContainerScripts.configure(2, directory, Map.of("KAFKA_CFG_LISTENERS", "SSL://:9093")))
+        .contains("kafka.truststore.jks");
+    assertThat(
+            ContainerScripts.configure(
+                2,
+                directory,
+                Map.of(
+                    "KAFKA_CFG_LISTENERS",
+                    "SASL_PLAINTEXT://:9092",
+                    "KAFKA_CLIENT_USERS",
+                    "a,b",
+                    "KAFKA_CLIENT_PASSWORDS",
+                    "one")))
+        .contains("2 names", "1 passwords");
+  }
+
+  @Test
+  void logDirAndBitnamisFilesAreNotOverriddenByDefaults() throws Exception {
+    assertThat(configured(Map.of("KAFKA_LOG_DIR", "/data"))).doesNotContainKey("log.dirs");
+    Path bitnami = directory.resolve("bitnami/kafka");
+    Files.createDirectories(bitnami.resolve("data/orders-0"));
+    Files.writeString(
+        Files.createDirectory(bitnami.resolve("config")).resolve("server.properties"),
+        "listeners=SSL://:9093");
+    assertThat(configured(Map.of()))
+        .containsEntry("log.dirs", bitnami.resolve("data").toString())
+        .containsEntry("listeners", "SSL://:9093");
   }
 
   @Test
