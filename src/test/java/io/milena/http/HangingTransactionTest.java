@@ -8,6 +8,10 @@ import io.milena.node.TestNode;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.RecordsToDelete;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -33,6 +37,22 @@ class HangingTransactionTest {
       assertThat(transaction.path("partitions").get(0).asText()).isEqualTo("t-0");
       assertThat(transaction.path("reason").asText())
           .contains("'bin/milena transactions abort t 0 --producer 0'");
+
+      // The transaction still blocks consumers after its only record has been deleted.
+      try (Admin admin = node.admin();
+          var producer = node.producer(Map.of())) {
+        producer.send(new ProducerRecord<>("t", "later")).get();
+        admin
+            .deleteRecords(Map.of(new TopicPartition("t", 0), RecordsToDelete.beforeOffset(1)))
+            .all()
+            .get();
+      }
+      assertThat(
+              Answers.JSON
+                  .readTree(http.get("/cluster").body())
+                  .path("long_transactions_count")
+                  .asInt())
+          .isEqualTo(1);
     }
   }
 }

@@ -62,7 +62,7 @@ class CompactedCopyTest {
   private long nextValue;
   private int rebuilds;
 
-  private final class Node implements InSyncReports {
+  private final class Node {
     final int id = nodes.size() % REPLICAS.size() + 1;
     PartitionLog log;
     ReplicaCore core;
@@ -82,7 +82,9 @@ class CompactedCopyTest {
                   Clock.system(),
                   OpenState.UNKNOWN)
               .log();
-      core = new ReplicaCore(id, PARTITION, log, new ReplicaConfig(CONFIG, 1), highWatermark, this);
+      core =
+          new ReplicaCore(
+              id, PARTITION, log, new ReplicaConfig(CONFIG, 1), highWatermark, InSyncReports.NONE);
     }
 
     /** Restarts the node as after {@code kill -9}. */
@@ -198,15 +200,6 @@ class CompactedCopyTest {
       }
       return ConsumerState.of(batches, 0, log.logEndOffset());
     }
-
-    @Override
-    public void onCaughtUp(int leaderEpoch, int nodeId, long nodeEpoch) {}
-
-    @Override
-    public void onJoined(int leaderEpoch, int nodeId, long nodeEpoch) {}
-
-    @Override
-    public void onLagging(int leaderEpoch, int nodeId) {}
   }
 
   private static MemoryRecords read(LogView log, long offset, int maxBytes) throws IOException {

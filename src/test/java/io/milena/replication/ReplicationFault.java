@@ -40,7 +40,7 @@ enum ReplicationFault {
   CRASH_TAKEN_FOR_A_KILL,
   /** A replica cuts its log before damage though it still counts as having everything. */
   CUTS_WHILE_IT_COUNTS,
-  /** A leader purges tombstones and markers by its clock and does not tell its followers. */
+  /** A leader purges tombstones and markers by its clock and does not notify its followers. */
   PURGES_NOT_REPORTED,
   /** A node forgets at a restart which records compaction has purged. */
   PURGES_FORGOTTEN_AT_RESTART,

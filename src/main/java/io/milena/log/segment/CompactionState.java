@@ -29,7 +29,7 @@ public record CompactionState(
     int sourceEpoch,
     int sourcePurgeCount) {
 
-  /** Stands for an absent source epoch or source purge count. */
+  /** The value of a source epoch or source purge count that is absent. */
   public static final int NO_SOURCE = -1;
 
   /** The state of a log that has never lost a record to compaction. */
