@@ -1,12 +1,12 @@
 package io.milena.connect.search;
 
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.milena.connect.transforms.PlainJson;
 import java.nio.ByteBuffer;
 import java.util.Base64;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
 import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.connect.data.Field;
 import org.apache.kafka.connect.data.Schema;
@@ -15,7 +15,7 @@ import org.apache.kafka.connect.errors.DataException;
 import org.apache.kafka.connect.sink.SinkRecord;
 import org.jspecify.annotations.Nullable;
 
-/** Writes records as the lines of a {@code _bulk} request. */
+/** Converts records to the actions of a {@code _bulk} request. */
 final class BulkActions {
 
   /** For a longer one the engine refuses the whole request. */
@@ -24,27 +24,46 @@ final class BulkActions {
   private final PlainJson json = new PlainJson();
   private final String index;
   private final boolean isKeyIgnored;
+  private final boolean isMerged;
+  private final String onTombstone;
 
   BulkActions(SearchSettings settings) {
     index = settings.getString(SearchSettings.INDEX);
     isKeyIgnored = settings.getBoolean(SearchSettings.KEY_IGNORE);
+    isMerged = settings.getString(SearchSettings.WRITE_METHOD).equalsIgnoreCase("upsert");
+    onTombstone = settings.getString(SearchSettings.NULL_VALUES);
   }
 
   /**
-   * The lines for a record. Its offset is the document's version, so that one that comes again
-   * cannot replace a later one. It can replace itself: after a reset, with other transforms.
+   * Returns the write for a record, or nothing for a tombstone that the settings filter out. The
+   * version is the record's offset, so a delayed request cannot replace a later record.
    *
-   * @throws DataException if it can be no document
+   * @throws DataException if the record cannot be written
    */
-  String of(SinkRecord record) {
-    ObjectNode action = JsonNodeFactory.instance.objectNode();
-    action
-        .putObject(record.value() == null ? "delete" : "index")
-        .put("_index", index.replace("{topic}", record.topic().toLowerCase(Locale.ROOT)))
-        .put("_id", id(record))
-        .put("version", record.originalKafkaOffset())
-        .put("version_type", "external_gte");
-    return record.value() == null ? action + "\n" : action + "\n" + document(record) + "\n";
+  Optional<BulkAction> of(SinkRecord record) {
+    if (record.value() == null) {
+      if (onTombstone.equalsIgnoreCase("ignore")) {
+        return Optional.empty();
+      }
+      requireDeletable(record);
+    }
+    return Optional.of(
+        new BulkAction(
+            new BulkAction.Document(
+                index.replace("{topic}", record.topic().toLowerCase(Locale.ROOT)), id(record)),
+            record.value() == null ? null : document(record),
+            isMerged ? OptionalLong.empty() : OptionalLong.of(record.originalKafkaOffset())));
+  }
+
+  private void requireDeletable(SinkRecord tombstone) {
+    if (onTombstone.equalsIgnoreCase("fail")) {
+      throw new DataException("the record is a tombstone, and behavior.on.null.values is fail");
+    }
+    if (isKeyIgnored || tombstone.key() == null) {
+      throw new DataException(
+          "the tombstone cannot delete a document, because %s: use keys as document IDs, or set behavior.on.null.values = ignore"
+              .formatted(isKeyIgnored ? "key.ignore is true" : "it has no key"));
+    }
   }
 
   private String document(SinkRecord record) {

@@ -3,12 +3,17 @@ package io.milena.connect.search;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.node.MissingNode;
 import io.milena.pipeline.Causes;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
+import java.net.URLEncoder;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -21,10 +26,10 @@ import java.security.cert.CertificateFactory;
 import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
-import java.util.TreeMap;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 import org.apache.kafka.connect.errors.ConnectException;
@@ -36,7 +41,13 @@ import org.apache.kafka.connect.errors.RetriableException;
  */
 final class SearchEngine implements AutoCloseable {
 
-  private static final ObjectMapper JSON = new ObjectMapper();
+  /** Preserves decimals exactly, because stored values are written back. */
+  static final ObjectMapper JSON =
+      JsonMapper.builder()
+          .enable(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
+          .disable(JsonNodeFeature.STRIP_TRAILING_BIGDECIMAL_ZEROES)
+          .build();
+
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration BULK_TIMEOUT = Duration.ofSeconds(90);
   private static final int ANSWER_BYTES_MAX = 16 << 20;
@@ -46,6 +57,22 @@ final class SearchEngine implements AutoCloseable {
       Pattern.compile(
           "^(Validation Failed: .*this action would add|no write index is defined|pipeline with id"
               + " \\[|only write ops with)");
+
+  private static final Pattern CURRENT_VERSION =
+      Pattern.compile("current version \\[(\\d{1,19})] is higher");
+
+  /** The result of one action. */
+  sealed interface Outcome {
+
+    /** The index reflects the action. */
+    record Applied() implements Outcome {}
+
+    /** The action was not applied, because the stored document has this higher version. */
+    record Conflict(long version) implements Outcome {}
+
+    /** The engine will never accept this document. */
+    record Rejected(String reason) implements Outcome {}
+  }
 
   private final SearchSettings settings;
   private final String url;
@@ -73,12 +100,8 @@ final class SearchEngine implements AutoCloseable {
     }
   }
 
-  /**
-   * Sends actions.
-   *
-   * @return why documents were refused for what they are, by their places among the actions
-   */
-  Map<Integer, String> bulk(List<String> actions) {
+  /** Sends actions, and returns their outcomes in the same order. */
+  List<Outcome> bulk(List<BulkAction> actions) {
     JsonNode items =
         read(send(
                 request("/_bulk?filter_path=items.*.status,items.*.error")
@@ -86,30 +109,50 @@ final class SearchEngine implements AutoCloseable {
                     .header("Content-Type", "application/x-ndjson")
                     .POST(
                         HttpRequest.BodyPublishers.ofByteArray(
-                            String.join("", actions).getBytes(UTF_8)))))
+                            actions.stream()
+                                .map(BulkAction::lines)
+                                .collect(Collectors.joining())
+                                .getBytes(UTF_8)))))
             .path("items");
     if (items.size() != actions.size()) {
       throw stranger();
     }
-    Map<Integer, String> refused = new TreeMap<>();
-    for (int i = 0; i < items.size(); i++) {
-      boolean isDelete = items.get(i).has("delete");
-      JsonNode item = items.get(i).path(isDelete ? "delete" : "index");
-      int status = item.path("status").asInt();
-      // 409: a later version is there.
-      if (status / 100 == 2 || status == 409 || (isDelete && status == 404)) {
-        continue;
-      }
-      String type = item.at("/error/type").asText();
-      String reason = item.at("/error/reason").asText(type);
-      if (status != 400 || type.contains("index_") || OF_THE_ENGINE.matcher(reason).find()) {
-        // Busy, closed, read-only, not ours: as dead letters, all documents would go the same way.
-        throw new RetriableException(
-            "%s takes no documents now (%d %s): %s".formatted(url, status, type, reason));
-      }
-      refused.put(i, reason);
+    return items.valueStream().map(this::outcome).toList();
+  }
+
+  private Outcome outcome(JsonNode result) {
+    JsonNode item = result.valueStream().findFirst().orElseThrow(this::stranger);
+    int status = item.path("status").asInt();
+    if (status / 100 == 2 || (result.has("delete") && status == 404)) {
+      return new Outcome.Applied();
     }
-    return refused;
+    String type = item.at("/error/type").asText();
+    String reason = item.at("/error/reason").asText(type);
+    Matcher current = CURRENT_VERSION.matcher(reason);
+    if (status == 409 && current.find()) {
+      return new Outcome.Conflict(Long.parseLong(current.group(1)));
+    }
+    if (status != 400 || type.contains("index_") || OF_THE_ENGINE.matcher(reason).find()) {
+      // The index is busy, closed or read-only, so every document would become a dead letter.
+      throw new RetriableException(
+          "%s takes no documents now (%d %s): %s".formatted(url, status, type, reason));
+    }
+    return new Outcome.Rejected(reason);
+  }
+
+  /** Returns a stored document, or a missing node if it does not exist or may not be read. */
+  JsonNode source(BulkAction.Document document) {
+    HttpResponse<String> response =
+        send(
+            request("/%s/_doc/%s".formatted(encoded(document.index()), encoded(document.id())))
+                .timeout(BULK_TIMEOUT));
+    return response.statusCode() == 404 || response.statusCode() == 403
+        ? MissingNode.getInstance()
+        : read(response).path("_source");
+  }
+
+  private static String encoded(String segment) {
+    return URLEncoder.encode(segment, UTF_8).replace("+", "%20");
   }
 
   private HttpRequest.Builder request(String path) {

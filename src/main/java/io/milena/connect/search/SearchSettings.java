@@ -16,6 +16,8 @@ final class SearchSettings extends AbstractConfig {
   static final String AUTHORITY = "connection.ca.file";
   static final String INDEX = "index";
   static final String KEY_IGNORE = "key.ignore";
+  static final String WRITE_METHOD = "write.method";
+  static final String NULL_VALUES = "behavior.on.null.values";
 
   SearchSettings(Map<String, String> settings) {
     super(definition(), settings, false);
@@ -58,7 +60,21 @@ final class SearchSettings extends AbstractConfig {
             ConfigDef.Type.BOOLEAN,
             false,
             Importance.MEDIUM,
-            "Whether each record is a document of its own, whatever its key.");
+            "Whether each record is a document of its own, whatever its key.")
+        .define(
+            WRITE_METHOD,
+            ConfigDef.Type.STRING,
+            "insert",
+            ConfigDef.CaseInsensitiveValidString.in("insert", "upsert"),
+            Importance.LOW,
+            "Whether a record replaces its document (insert) or is merged into it (upsert).")
+        .define(
+            NULL_VALUES,
+            ConfigDef.Type.STRING,
+            "delete",
+            ConfigDef.CaseInsensitiveValidString.in("delete", "ignore", "fail"),
+            Importance.LOW,
+            "Whether a tombstone deletes its document, is filtered out, or is an error.");
   }
 
   private static ConfigDef.Validator matching(String pattern, String remedy) {

@@ -2,11 +2,15 @@ package io.milena.connect.search;
 
 import static java.util.Objects.requireNonNull;
 
+import io.milena.connect.search.SearchEngine.Outcome;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.apache.kafka.connect.errors.DataException;
 import org.apache.kafka.connect.errors.RetriableException;
 import org.apache.kafka.connect.sink.ErrantRecordReporter;
@@ -15,8 +19,13 @@ import org.apache.kafka.connect.sink.SinkTask;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends each batch before it takes the next, so whatever Connect commits is in the index. While the
- * engine is away or busy, Connect hands the same batch in again, after growing pauses.
+ * Sends each batch before it accepts the next, so every committed record is in the index or was
+ * reported as an error. While the engine is unavailable, Connect retries the batch with backoff.
+ *
+ * <p>A stored document can have a higher version than a record: the index was filled earlier, it
+ * has another writer, the topic was recreated, or records are redelivered after a crash. The sink
+ * cannot distinguish these cases, so it writes the record again with the stored version. That is
+ * also correct for redelivered records, because the later ones follow.
  */
 public final class SearchSinkTask extends SinkTask {
 
@@ -24,11 +33,38 @@ public final class SearchSinkTask extends SinkTask {
   private static final long FIRST_PAUSE_MS = 100;
   private static final long PAUSE_MS_MAX = 5_000;
 
+  /** Another writer can raise a version again between two requests. */
+  private static final int CONFLICT_ROUNDS_MAX = 5;
+
+  private final LongSupplier clockMs;
+  private final OwnershipLease lease;
   private @Nullable SearchEngine engine;
   private @Nullable BulkActions actions;
   private long pauseMs = FIRST_PAUSE_MS;
 
-  private record Refusal(SinkRecord record, DataException reason) {}
+  private record Write(SinkRecord record, BulkAction action) {}
+
+  private record Rejection(SinkRecord record, DataException reason) {}
+
+  /** Delays the batch without suspending the lease again. */
+  private static final class UnresolvedConflict extends RetriableException {
+    private static final long serialVersionUID = 1;
+
+    UnresolvedConflict(BulkAction.Document document) {
+      super(
+          "document '%s' of index %s has a higher version than its record; the write is retried"
+              .formatted(document.id(), document.index()));
+    }
+  }
+
+  public SearchSinkTask() {
+    this(() -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
+  }
+
+  SearchSinkTask(LongSupplier clockMs) {
+    this.clockMs = clockMs;
+    lease = new OwnershipLease(clockMs.getAsLong());
+  }
 
   @Override
   public void start(Map<String, String> given) {
@@ -39,47 +75,89 @@ public final class SearchSinkTask extends SinkTask {
 
   @Override
   public void put(Collection<SinkRecord> records) {
-    List<Refusal> refusals = new ArrayList<>();
+    lease.renew(clockMs.getAsLong());
+    List<Rejection> rejections = new ArrayList<>();
     try {
-      for (Iterator<SinkRecord> rest = records.iterator(); rest.hasNext(); ) {
-        sendSome(rest, refusals);
+      write(records, rejections);
+    } catch (RetriableException failure) {
+      if (!(failure instanceof UnresolvedConflict)) {
+        lease.suspend(clockMs.getAsLong());
       }
-    } catch (RetriableException passing) {
       context.timeout(pauseMs);
       pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX);
-      throw passing;
+      throw failure;
     }
     pauseMs = FIRST_PAUSE_MS;
-    // Only now, or a batch that comes again would leave its dead letters twice.
-    for (Refusal refusal : refusals) {
+    // Errors are reported last, so that a retried batch does not create its dead letters twice.
+    for (Rejection rejection : rejections) {
       ErrantRecordReporter reporter = context.errantRecordReporter();
       if (reporter == null) {
-        throw refusal.reason;
+        throw rejection.reason;
       }
-      reporter.report(refusal.record, refusal.reason);
+      reporter.report(rejection.record, rejection.reason);
     }
   }
 
-  private void sendSome(Iterator<SinkRecord> rest, List<Refusal> refusals) {
-    List<SinkRecord> sent = new ArrayList<>();
-    List<String> lines = new ArrayList<>();
+  private void write(Collection<SinkRecord> records, List<Rejection> rejections) {
+    List<Write> pending = new ArrayList<>();
     int characters = 0;
-    while (rest.hasNext() && characters < REQUEST_CHARACTERS) {
-      SinkRecord record = rest.next();
+    for (SinkRecord record : records) {
       try {
-        lines.add(requireNonNull(actions).of(record));
-        sent.add(record);
-        characters += lines.getLast().length();
-      } catch (DataException unfit) {
-        refusals.add(new Refusal(record, unfit));
+        BulkAction action = requireNonNull(actions).of(record).orElse(null);
+        if (action == null) {
+          continue;
+        }
+        String source = Objects.toString(action.source(), "");
+        boolean isIncomplete = UnavailableValues.occurIn(source);
+        // The stored document must reflect all earlier records before it is read.
+        if (isIncomplete || characters >= REQUEST_CHARACTERS) {
+          send(pending, rejections);
+          pending.clear();
+          characters = 0;
+        }
+        if (isIncomplete) {
+          action =
+              action.withSource(
+                  UnavailableValues.restore(
+                      source, requireNonNull(engine).source(action.document())));
+        }
+        pending.add(new Write(record, action));
+        characters += Objects.toString(action.source(), "").length();
+      } catch (DataException invalid) {
+        rejections.add(new Rejection(record, invalid));
       }
     }
-    if (!lines.isEmpty()) {
-      requireNonNull(engine)
-          .bulk(lines)
-          .forEach((place, reason) ->
-              refusals.add(new Refusal(sent.get(place), new DataException(reason))));
+    send(pending, rejections);
+  }
+
+  private void send(List<Write> writes, List<Rejection> rejections) {
+    List<Write> rest = writes;
+    for (int round = 1; !rest.isEmpty(); round++) {
+      rest = sendOnce(rest, rejections);
+      boolean isOwner = lease.renew(clockMs.getAsLong());
+      if (!rest.isEmpty() && (!isOwner || round == CONFLICT_ROUNDS_MAX)) {
+        throw new UnresolvedConflict(rest.getFirst().action.document());
+      }
     }
+  }
+
+  /** Returns the last write of each document that is still in conflict, with the stored version. */
+  private List<Write> sendOnce(List<Write> writes, List<Rejection> rejections) {
+    List<Outcome> outcomes =
+        requireNonNull(engine).bulk(writes.stream().map(Write::action).toList());
+    Map<BulkAction.Document, Write> conflicts = new LinkedHashMap<>();
+    for (int i = 0; i < writes.size(); i++) {
+      Write write = writes.get(i);
+      BulkAction action = write.action;
+      switch (outcomes.get(i)) {
+        case Outcome.Applied _ -> conflicts.remove(action.document());
+        case Outcome.Conflict(long version) ->
+            conflicts.put(action.document(), new Write(write.record, action.withVersion(version)));
+        case Outcome.Rejected(String reason) ->
+            rejections.add(new Rejection(write.record, new DataException(reason)));
+      }
+    }
+    return List.copyOf(conflicts.values());
   }
 
   @Override

@@ -17,6 +17,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.kafka.connect.errors.RetriableException;
 import org.apache.kafka.connect.sink.ErrantRecordReporter;
 import org.apache.kafka.connect.sink.SinkRecord;
@@ -25,15 +26,20 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** With the answers that a real engine gives only on bad days; ConnectChainIT has a real one. */
 class SearchSinkTaskTest {
 
+  private static final String PLACEHOLDER = "__debezium_unavailable_value";
+
   private final Queue<String> answers = new ConcurrentLinkedQueue<>();
   private final List<String> requests = new CopyOnWriteArrayList<>();
   private final List<Long> deadLetters = new ArrayList<>();
-  private final SearchSinkTask task = new SearchSinkTask();
+  private final SearchSinkTask task = new SearchSinkTask(() -> this.nowMs);
+  private long nowMs;
   private HttpServer engine;
 
   @BeforeEach
@@ -42,9 +48,12 @@ class SearchSinkTaskTest {
         HttpServer.create(
             new InetSocketAddress("127.0.0.1", 0),
             0,
-            "/_bulk",
+            "/",
             exchange -> {
-              requests.add(new String(exchange.getRequestBody().readAllBytes(), UTF_8));
+              requests.add(
+                  exchange.getRequestMethod().equals("GET")
+                      ? exchange.getRequestURI().toString()
+                      : new String(exchange.getRequestBody().readAllBytes(), UTF_8));
               exchange.sendResponseHeaders(200, 0);
               exchange.getResponseBody().write(answers.remove().getBytes(UTF_8));
               exchange.close();
@@ -61,7 +70,14 @@ class SearchSinkTaskTest {
                 getClass().getClassLoader(),
                 new Class<?>[] {SinkTaskContext.class},
                 (_, _, _) -> reporter));
-    task.start(Map.of("connection.url", "http://127.0.0.1:" + engine.getAddress().getPort()));
+    configure("key.ignore", "false");
+  }
+
+  private void configure(String setting, String value) {
+    task.stop();
+    task.start(
+        Map.of(
+            "connection.url", "http://127.0.0.1:" + engine.getAddress().getPort(), setting, value));
   }
 
   @AfterEach
@@ -72,7 +88,7 @@ class SearchSinkTaskTest {
 
   @Test
   void keysAreIdsOffsetsAreVersionsAndTombstonesDelete() {
-    answer(409, 201, 200);
+    answer(200, 201, 200);
     task.put(
         List.of(
             record(5, Map.of("id", 7), Map.of("a", "b\nc")),
@@ -91,7 +107,7 @@ class SearchSinkTaskTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {403, 429, 503})
+  @ValueSource(ints = {403, 409, 429, 503})
   void whatIsNotADocumentsFaultIsTriedAgainAndLeavesNoLetterTwice(int status) {
     List<SinkRecord> batch =
         List.of(
@@ -122,10 +138,136 @@ class SearchSinkTaskTest {
         .isInstanceOf(RetriableException.class);
   }
 
+  @Test
+  void updatesAndDeletesOverrideAHigherVersionInTheIndex() {
+    respond(conflict(100), conflict(100), conflict(900));
+    answer(200, 200);
+    task.put(
+        List.of(
+            record(1, "a", Map.of("n", 1)), record(2, "a", Map.of("n", 2)), record(3, "b", null)));
+    assertThat(requests.getLast())
+        .isEqualTo(
+            """
+            {"index":{"_index":"t","_id":"a","version":100,"version_type":"external_gte"}}
+            {"n":2}
+            {"delete":{"_index":"t","_id":"b","version":900,"version_type":"external_gte"}}
+            """);
+    assertThat(deadLetters).isEmpty();
+  }
+
+  @Test
+  void aRedeliveredRecordDoesNotOverrideALaterOneOfItsBatch() {
+    respond(conflict(2), "{\"status\": 200}");
+    task.put(List.of(record(1, "a", Map.of("n", 1)), record(2, "a", Map.of("n", 2))));
+    assertThat(requests).hasSize(1);
+  }
+
+  @Test
+  void aConflictThatPersistsIsNotAcknowledged() {
+    IntStream.range(100, 105).forEach(version -> respond(conflict(version)));
+    assertThatThrownBy(() -> task.put(List.of(record(1, "a", Map.of()))))
+        .isInstanceOf(RetriableException.class)
+        .hasMessageContaining("document 'a' of index t");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void anInterruptedTaskWaitsForARebalanceBeforeItOverridesVersions(boolean wasFrozen) {
+    List<SinkRecord> batch = List.of(record(1, "a", Map.of()));
+    if (wasFrozen) {
+      nowMs += 30_000;
+    } else {
+      answer(503);
+      assertThatThrownBy(() -> task.put(batch)).isInstanceOf(RetriableException.class);
+    }
+    for (int retry = 0; retry < 2; retry++, nowMs += 5_000) {
+      respond(conflict(7));
+      assertThatThrownBy(() -> task.put(batch)).isInstanceOf(RetriableException.class);
+    }
+    assertThat(requests).noneMatch(request -> request.contains("\"version\":7"));
+    respond(conflict(7));
+    answer(200);
+    task.put(batch);
+    assertThat(requests.getLast()).contains("\"version\":7");
+  }
+
+  @ParameterizedTest
+  @MethodSource("placeholders")
+  void aValueThatTheDatabaseDidNotLogIsTakenFromTheStoredDocument(Object placeholder) {
+    answer(201);
+    answers.add("{\"_source\": {\"after\": {\"body\": [1.10]}}}");
+    answer(200);
+    task.put(
+        List.of(
+            record(1, "a/ b", Map.of()),
+            record(2, "a/ b", Map.of("after", Map.of("body", placeholder)))));
+    assertThat(requests.get(1)).isEqualTo("/t/_doc/a%2F%20b");
+    assertThat(requests.get(2)).endsWith("{\"after\":{\"body\":[1.10]}}\n");
+  }
+
+  static Stream<Object> placeholders() {
+    return Stream.of(
+        PLACEHOLDER,
+        PLACEHOLDER.getBytes(UTF_8),
+        List.of(PLACEHOLDER),
+        Map.of(PLACEHOLDER, PLACEHOLDER),
+        PLACEHOLDER.chars().boxed().toList());
+  }
+
+  @Test
+  void aPlaceholderWithoutAStoredValueIsReportedButTextThatMentionsItIsWritten() {
+    answers.add("{}");
+    answer(201);
+    task.put(
+        List.of(
+            record(1, "a", Map.of("body", PLACEHOLDER)),
+            record(2, "b", Map.of("body", "see " + PLACEHOLDER))));
+    assertThat(deadLetters).containsExactly(1L);
+    assertThat(requests.getLast()).contains("see ").doesNotContain("\"_id\":\"a\"");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "key.ignore, false, , 1",
+    "key.ignore, true, a, 1",
+    "behavior.on.null.values, FAIL, a, 1",
+    "behavior.on.null.values, ignore, a, 0"
+  })
+  void aTombstoneThatDeletesNothingIsReportedUnlessItIsFilteredOut(
+      String setting, String value, String key, int reported) {
+    configure(setting, value);
+    task.put(List.of(record(1, key, null)));
+    assertThat(requests).isEmpty();
+    assertThat(deadLetters).hasSize(reported);
+  }
+
+  @Test
+  void anUpsertMergesFields() {
+    configure("write.method", "upsert");
+    answer(200, 200);
+    task.put(List.of(record(1, "a", Map.of("n", 1)), record(2, "a", null)));
+    assertThat(requests)
+        .containsExactly(
+            """
+            {"update":{"_index":"t","_id":"a","retry_on_conflict":3}}
+            {"doc":{"n":1},"doc_as_upsert":true}
+            {"delete":{"_index":"t","_id":"a"}}
+            """);
+  }
+
+  private static String conflict(long version) {
+    return "{\"status\": 409, \"error\": {\"reason\": \"[a]: version conflict, current version [%d] is higher than the one provided [1]\"}}"
+        .formatted(version);
+  }
+
   private void answer(int... statuses) {
+    respond(IntStream.of(statuses).mapToObj("{\"status\": %d}"::formatted).toArray(String[]::new));
+  }
+
+  private void respond(String... items) {
     answers.add(
-        IntStream.of(statuses)
-            .mapToObj("{\"index\": {\"status\": %d}}"::formatted)
+        Stream.of(items)
+            .map("{\"index\": %s}"::formatted)
             .collect(Collectors.joining(",", "{\"items\": [", "]}")));
   }
 
