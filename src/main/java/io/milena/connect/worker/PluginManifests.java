@@ -44,7 +44,10 @@ public final class PluginManifests {
                 .enableExternalClasses()
                 .scan();
         JarOutputStream manifests =
-            new JarOutputStream(Files.newOutputStream(directory.resolve("milena-manifests.jar")))) {
+            new JarOutputStream(
+                Files.newOutputStream(directory.resolve(PluginDiscovery.MANIFESTS)))) {
+      manifests.putNextEntry(new JarEntry(PluginDiscovery.LISTING));
+      manifests.write(PluginDiscovery.listing(directory).getBytes(UTF_8));
       for (PluginType type : PluginType.values()) {
         Class<?> base = type.superClass();
         List<String> classes =

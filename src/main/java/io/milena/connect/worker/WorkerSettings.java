@@ -30,7 +30,7 @@ final class WorkerSettings {
   static Map<String, String> of(Map<String, String> given, WorkerDirectory directory) {
     Map<String, String> all = new TreeMap<>();
     all.put("listeners", "http://127.0.0.1:8083");
-    all.put("plugin.discovery", "service_load");
+    all.put("plugin.discovery", PluginDiscovery.mode(Pipeline.items(given, "plugin.path")));
     all.put("offset.flush.interval.ms", "5000");
     for (String converter : List.of("key.converter", "value.converter")) {
       all.put(converter, JSON);

@@ -9,6 +9,7 @@ import io.milena.pipeline.KnownConnector;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -30,19 +31,20 @@ import picocli.CommandLine.Parameters;
     footerHeading = "%nExamples:%n",
     footer = {
       "  bin/milena connect install debezium-postgres jdbc",
-      "  bin/milena connect install org.mongodb.kafka:mongo-kafka-connect:2.0.1"
+      "  bin/milena connect install org.mongodb.kafka:mongo-kafka-connect:2.0.1",
+      "  bin/milena connect install my-transform.jar"
     })
 public final class InstallCommand implements Callable<Integer> {
 
   @Parameters(
-      paramLabel = "NAME|GROUP:ARTIFACT:VERSION",
+      paramLabel = "NAME|GROUP:ARTIFACT:VERSION|FILE.jar",
       arity = "1..*",
       description = "'connect list' shows the names.")
   private List<String> names = new ArrayList<>();
 
   @Option(
       names = "--with",
-      paramLabel = "GROUP:ARTIFACT:VERSION",
+      paramLabel = "GROUP:ARTIFACT:VERSION|FILE.jar",
       description = "A library that it needs besides, such as a driver. Repeatable.")
   private List<String> libraries = new ArrayList<>();
 
@@ -54,9 +56,17 @@ public final class InstallCommand implements Callable<Integer> {
     Several several = new Several(output, "plugin");
     for (KnownConnector plugin : names.stream().map(InstallCommand::plugin).toList()) {
       List<String> coordinates =
-          Stream.concat(Stream.of(plugin.coordinates().split(" ")), libraries.stream()).toList();
+          Stream.concat(
+                  Stream.of(
+                      isJar(plugin.coordinates())
+                          ? new String[] {plugin.coordinates()}
+                          : plugin.coordinates().split(" ")),
+                  libraries.stream())
+              .toList();
+      // A local jar may have changed since it was installed.
       if (plugin.coordinates().isEmpty()
-          || String.join(" ", coordinates).equals(plugins.installed().get(plugin.name()))) {
+          || (coordinates.stream().noneMatch(InstallCommand::isJar)
+              && String.join(" ", coordinates).equals(plugins.installed().get(plugin.name())))) {
         several.done(plugin.name(), "there already");
       } else {
         install(plugin, coordinates);
@@ -71,6 +81,16 @@ public final class InstallCommand implements Callable<Integer> {
 
   /** Another version of one that has a short name takes its place. */
   private static KnownConnector plugin(String name) {
+    if (isJar(name)) {
+      // Without the version, so that a newer jar replaces an older one.
+      String base = Path.of(name).getFileName().toString().replaceFirst("(-\\d.*)?\\.jar$", "");
+      return new KnownConnector(
+          base.matches("\\.*") || KnownConnector.named(base).isPresent() ? base + "-local" : base,
+          "",
+          name,
+          "those of its makers",
+          List.of());
+    }
     if (!name.contains(":")) {
       return PluginDirectory.known(name);
     }
@@ -87,14 +107,37 @@ public final class InstallCommand implements Callable<Integer> {
         List.of());
   }
 
+  private static boolean isJar(String argument) {
+    return argument.endsWith(".jar");
+  }
+
+  private static void copy(Path jar, Path directory) throws IOException {
+    if (!Files.isRegularFile(jar)) {
+      throw new CliException(ExitCode.NOT_FOUND, "there is no file " + jar);
+    }
+    Files.copy(jar, directory.resolve(jar.getFileName()), StandardCopyOption.REPLACE_EXISTING);
+  }
+
   private void install(KnownConnector plugin, List<String> coordinates)
       throws IOException, InterruptedException {
-    output.remark("fetching " + coordinates.getFirst() + " and what it needs ...");
+    Path target = plugins.path().resolve(plugin.name());
+    if (Files.exists(target) && !Files.exists(target.resolve(PluginDirectory.COORDINATES))) {
+      throw new CliException(
+          ExitCode.CONFLICT,
+          "%s was not created by 'connect install', so it is not replaced: move it away, or keep it, because a worker finds the plugins in it"
+              .formatted(target));
+    }
+    if (!isJar(coordinates.getFirst())) {
+      output.remark("fetching " + coordinates.getFirst() + " and what it needs ...");
+    }
     // Elsewhere first: a worker would take whatever an install that was cut short leaves.
     Path work = Files.createTempDirectory("milena-install-");
     try {
       Path fetched = work.resolve("jars");
-      Maven.fetch(coordinates, fetched);
+      Maven.fetch(coordinates.stream().filter(each -> !isJar(each)).toList(), fetched);
+      for (String jar : coordinates.stream().filter(InstallCommand::isJar).toList()) {
+        copy(Path.of(jar), fetched);
+      }
       List<String> found = writeManifests(fetched);
       if (found.isEmpty()) {
         throw new CliException(
@@ -104,10 +147,11 @@ public final class InstallCommand implements Callable<Integer> {
       }
       List<String> connectors =
           found.stream().filter(each -> each.matches("(source|sink) .*")).toList();
-      Path target = plugins.path().resolve(plugin.name());
       DataDirectory.checkOwnership(target);
       Utils.delete(target.toFile());
       Files.createDirectories(target);
+      // An empty file marks an incomplete installation, which the next one may replace.
+      Files.createFile(target.resolve(PluginDirectory.COORDINATES));
       long bytes = 0;
       try (Stream<Path> jars = Files.list(fetched)) {
         for (Path jar : jars.toList()) {
