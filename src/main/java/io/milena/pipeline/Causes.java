@@ -11,6 +11,7 @@ public final class Causes {
   private static final int LENGTH_MAX = 400;
   private static final String INCOMPATIBLE = "incompatible with an earlier schema";
   private static final String CAUSED_BY = "Caused by: ";
+  private static final String TOO_LARGE = "RecordTooLargeException";
 
   private static final Pattern PASSING =
       Pattern.compile(
@@ -47,6 +48,12 @@ public final class Causes {
                   + " handle the change, set its compatibility to NONE (PUT /config/SUBJECT at the"
                   + " registry), run 'bin/milena connect restart NAME', and restore the setting."
                   + " Skipping is no remedy: it drops every record that has the new schema"),
+          new Remedy(
+              TOO_LARGE,
+              "Raise both limits above the record's size: first the topic's ('bin/milena topics"
+                  + " alter TOPIC --config max.message.bytes=N'), then"
+                  + " producer.override.max.request.size in the pipeline's file. If the file needs"
+                  + " no change, run 'bin/milena connect restart NAME'"),
           new Remedy("check the logs", "'bin/milena connect logs NAME' prints them"),
           new Remedy(
               "InvalidTopicException",
@@ -101,6 +108,13 @@ public final class Causes {
   /** Returns whether a trace reports a schema that the registry rejects as incompatible. */
   public static boolean isIncompatibleSchema(String trace) {
     return causes(trace).stream().anyMatch(cause -> cause.contains(INCOMPATIBLE));
+  }
+
+  /**
+   * Returns whether a trace reports a record that exceeds a size limit of its producer or topic.
+   */
+  public static boolean isTooLarge(String trace) {
+    return causes(trace).stream().anyMatch(cause -> cause.contains(TOO_LARGE));
   }
 
   /** A text, cut off after so many characters. */

@@ -99,7 +99,10 @@ final class PartWatch {
       boolean mayBeRecord = !Causes.isPassing(trace);
       restarts =
           restarts.failed(
-              mayBeRecord && isIntolerance(trace) ? troubles.lastRecord(origin) : "", nowMs);
+              (mayBeRecord && isIntolerance(trace)) || Causes.isTooLarge(trace)
+                  ? troubles.lastRecord(origin)
+                  : "",
+              nowMs);
       near =
           mayBeRecord
                   && restarts.record().isEmpty()
@@ -137,7 +140,7 @@ final class PartWatch {
               Math.max(0, Math.ceilDiv(restarts.dueMs() - nowMs, 1_000)));
     }
     String failure = "failed twice at %s: %s".formatted(restarts.record(), Causes.sentence(trace));
-    if (Causes.isIncompatibleSchema(trace)) {
+    if (Causes.isIncompatibleSchema(trace) || Causes.isTooLarge(trace)) {
       return failure.replace("restart NAME", "restart " + origin.pipeline());
     }
     // A source has no dead-letter topic, so a record that it skips is lost.

@@ -15,6 +15,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.connect.runtime.errors.LogReporter;
+import org.apache.kafka.connect.source.SourceRecord;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -67,13 +68,26 @@ final class Troubles extends UnsynchronizedAppenderBase<ILoggingEvent> {
     if (!source.find()) {
       return "";
     }
+    return sourceRecord(source.group(2), source.group(3), source.group(1));
+  }
+
+  private static String sourceRecord(String topic, String key, String offset) {
     // The offsets of a snapshot, and the addresses that stand for bytes, differ from run to run.
     String which =
-        source.group(3).equals("null")
-            ? "from " + source.group(1)
-            : "with key "
-                + source.group(3).replaceAll("\\[B@\\w+|java\\.nio\\.\\w+\\[.*?]", "(bytes)");
-    return "the record for %s %s".formatted(source.group(2), Causes.shortened(which, 200));
+        key.equals("null")
+            ? "from " + offset
+            : "with key " + key.replaceAll("\\[B@\\w+|java\\.nio\\.\\w+\\[.*?]", "(bytes)");
+    return "the record for %s %s".formatted(topic, Causes.shortened(which, 200));
+  }
+
+  /** Makes a record that is too large to send the {@link #lastRecord} of its task. */
+  void noteOversized(Origin origin, SourceRecord record) {
+    records.put(
+        origin,
+        sourceRecord(
+            String.valueOf(record.topic()),
+            String.valueOf(record.key()),
+            String.valueOf(record.sourceOffset())));
   }
 
   /** The last one that a converter, a transform or the sink has refused; empty if none. */

@@ -94,6 +94,7 @@ final class WorkerLogs {
     var records = context.getLogger(LogReporter.class);
     records.setAdditive(false);
     records.addAppender(troubles);
+    context.addTurboFilter(started(new OversizedRecords(troubles::noteOversized), context));
     if (!isDebug) {
       Stream.of("org.apache.kafka", "org.eclipse.jetty", "org.hibernate", "com.mchange")
           .forEach(name -> context.getLogger(name).setLevel(Level.WARN));
