@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
@@ -24,6 +25,15 @@ public final class ConnectorSettings {
 
   /** Where Debezium keeps what tables looked like. */
   public static final String HISTORY_TOPIC = "schema.history.internal.kafka.topic";
+
+  /**
+   * The tables that were added to a running source without their existing rows. The worker sets it
+   * when it applies such a change, and a reset removes it. It is not part of the checksum.
+   */
+  public static final String UNCOPIED_TABLES = "milena.uncopied.tables";
+
+  /** The prefix of the default names of PostgreSQL slots and publications. */
+  public static final String POSTGRES_PREFIX = "milena_";
 
   /** By which the tasks of an Iceberg sink agree on a commit. */
   static final String ICEBERG_CONTROL_TOPIC = "iceberg.control.topic";
@@ -91,10 +101,8 @@ public final class ConnectorSettings {
       all.put("topic.creation.default.partitions", "-1");
       all.put("topic.creation.default.replication.factor", "-1");
     }
-    Matcher debezium = DEBEZIUM.matcher(own.getOrDefault(Pipeline.CONNECTOR, ""));
-    if (debezium.matches()) {
-      addForDebezium(all, debezium.group(1), pipeline, group, login);
-    }
+    debeziumDatabase(own)
+        .ifPresent(database -> addForDebezium(all, database, pipeline, group, login));
     all.putAll(own);
     all.put("name", pipeline.name());
     if (KnownConnector.ofClass(own.getOrDefault(Pipeline.CONNECTOR, ""))
@@ -110,6 +118,29 @@ public final class ConnectorSettings {
     all.put(DIRECTORY, pipeline.file().directory());
     all.put(CHECKSUM, checksum(all));
     return all;
+  }
+
+  /** Returns the database of a Debezium source, as it is spelled in the connector's class name. */
+  static Optional<String> debeziumDatabase(Map<String, String> settings) {
+    Matcher debezium = DEBEZIUM.matcher(settings.getOrDefault(Pipeline.CONNECTOR, ""));
+    return debezium.matches() ? Optional.of(debezium.group(1)) : Optional.empty();
+  }
+
+  /** Returns whether the connector is Debezium's source for PostgreSQL. */
+  public static boolean isPostgresSource(Map<String, String> settings) {
+    return debeziumDatabase(settings).equals(Optional.of("Postgres"));
+  }
+
+  /** Returns whether a Debezium source copies existing rows, but only at its first start. */
+  public static boolean copiesRowsOnce(Map<String, String> settings) {
+    return debeziumDatabase(settings).isPresent()
+        && !settings.getOrDefault("snapshot.mode", "").matches("(?i)always|no_data");
+  }
+
+  /** Returns the warning about {@link #UNCOPIED_TABLES}. */
+  public static String uncopiedRemark(String pipeline, String tables) {
+    return "the existing rows of %s are not copied, because a source takes its snapshot only once: after the file is applied, 'bin/milena connect reset %s' copies all tables again"
+        .formatted(Causes.shortened(tables, 300), pipeline);
   }
 
   /** The consumer group of a sink that has these settings. */
@@ -137,12 +168,12 @@ public final class ConnectorSettings {
     String own = group.qualified(pipeline.name());
     all.put("poll.interval.ms", "50");
     if (database.equals("Postgres")) {
-
       all.put("plugin.name", "pgoutput");
       all.put("slot.name", slot(own));
       all.put("publication.name", slot(own));
       // One for all tables would take a superuser.
       all.put("publication.autocreate.mode", "filtered");
+      addReselection(all, pipeline.settings());
     }
     if (WITH_BINLOG.contains(database)) {
       all.put(
@@ -162,11 +193,30 @@ public final class ConnectorSettings {
   }
 
   /**
+   * Makes Debezium query the large values that PostgreSQL omits from an update, instead of writing
+   * a placeholder. The query would bypass hashing and truncation of columns.
+   */
+  private static void addReselection(Map<String, String> all, Map<String, String> own) {
+    if (own.keySet().stream()
+        .anyMatch(setting ->
+            setting.matches(
+                "post\\.processors|unavailable\\.value\\.placeholder|column\\.(truncate|mask\\.hash)\\..*"))) {
+      return;
+    }
+    all.put("post.processors", "reselect");
+    // Older releases of Debezium read only the short prefix.
+    for (String prefix : List.of("post.processors.reselect.", "reselect.")) {
+      all.put(prefix + "type", "io.debezium.processors.reselect.ReselectColumnsPostProcessor");
+      all.put(prefix + "reselect.null.values", "false");
+    }
+  }
+
+  /**
    * PostgreSQL takes 63 small letters, digits and underscores. Two pipelines with one slot would
    * each miss the changes that the other has read.
    */
   private static String slot(String name) {
-    String slot = "milena_" + name;
+    String slot = POSTGRES_PREFIX + name;
     return slot.matches("[a-z0-9_]{1,63}")
         ? slot
         : "%.54s_%s"
@@ -184,7 +234,9 @@ public final class ConnectorSettings {
         .distinct()
         .sorted()
         .filter(setting ->
-            !setting.equals(CHECKSUM) && !Objects.equals(running.get(setting), wanted.get(setting)))
+            !setting.equals(CHECKSUM)
+                && !setting.equals(UNCOPIED_TABLES)
+                && !Objects.equals(running.get(setting), wanted.get(setting)))
         .map(setting ->
             Pipeline.isSecret(setting)
                 ? setting + " changes"
@@ -200,6 +252,7 @@ public final class ConnectorSettings {
   private static String checksum(Map<String, String> settings) {
     Map<String, String> sorted = new TreeMap<>(settings);
     sorted.remove(CHECKSUM);
+    sorted.remove(UNCOPIED_TABLES);
     return checksum(sorted.toString());
   }
 

@@ -10,10 +10,13 @@ import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
+import java.util.Set;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -35,7 +38,8 @@ public final class Pipeline {
   private final PipelineFile file;
   private final Map<String, String> settings = new LinkedHashMap<>();
   private final Map<String, Integer> lines = new HashMap<>();
-  private final List<Finding> faults = new ArrayList<>();
+  private final List<Finding> findings = new ArrayList<>();
+  private final Set<String> explained = new HashSet<>();
 
   /** Reads as much as can be read; the rest is in {@link #faults}. */
   public Pipeline(PipelineFile file) {
@@ -56,11 +60,52 @@ public final class Pipeline {
           "'%s' is no name for a pipeline: take letters, digits, '.', '_' and '-'"
               .formatted(name()));
     }
-    if (!settings.getOrDefault("name", name()).equals(name())) {
-      fault(
-          line("name"),
-          "a pipeline has the name of its file: leave 'name' out, or rename the file");
+    if (!declaredName().equals(name())) {
+      findings.add(
+          new Finding(
+              Finding.Step.SETTINGS,
+              Finding.Severity.WARNING,
+              line("name"),
+              "the pipeline is named '%s' after its file, not '%s': rename the file to keep the offsets of an earlier connector of that name"
+                  .formatted(name(), declaredName())));
     }
+  }
+
+  private Pipeline(Pipeline written, Translation translation) {
+    file = written.file;
+    settings.putAll(translation.settings);
+    lines.putAll(translation.lines);
+    findings.addAll(written.findings);
+    findings.addAll(translation.findings);
+    explained.addAll(translation.explained);
+  }
+
+  /**
+   * Returns this pipeline with outdated settings and those of Confluent's Elasticsearch sink
+   * translated. {@link #findings} reports each translation.
+   *
+   * @param isInstalled whether the worker has a connector class; an installed one is not replaced
+   */
+  public Pipeline translated(Predicate<String> isInstalled) {
+    Translation translation = new Translation(settings, lines);
+    RenamedSettings.translate(translation);
+    ElasticsearchSettings.translate(translation, isInstalled);
+    return new Pipeline(this, translation);
+  }
+
+  /** Returns the value of the setting {@code name}, or the pipeline's name if it is not set. */
+  public String declaredName() {
+    return settings.getOrDefault("name", name());
+  }
+
+  /** Returns whether one of the {@link #findings} explains what happens to a setting. */
+  public boolean isExplained(String setting) {
+    return explained.contains(setting);
+  }
+
+  /** Returns the results of reading and translating the file, including its {@link #faults}. */
+  public List<Finding> findings() {
+    return List.copyOf(findings);
   }
 
   public PipelineFile file() {
@@ -83,7 +128,7 @@ public final class Pipeline {
 
   /** What could not be read. */
   public List<Finding> faults() {
-    return List.copyOf(faults);
+    return findings.stream().filter(each -> each.severity() == Finding.Severity.FAULT).toList();
   }
 
   /** Whether it names topics to read, as every sink must. */
@@ -176,6 +221,6 @@ public final class Pipeline {
   }
 
   private void fault(int line, String text) {
-    faults.add(new Finding(Finding.Step.SETTINGS, Finding.Severity.FAULT, line, text));
+    findings.add(new Finding(Finding.Step.SETTINGS, Finding.Severity.FAULT, line, text));
   }
 }

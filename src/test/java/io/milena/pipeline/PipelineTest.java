@@ -51,7 +51,6 @@ class PipelineTest {
       textBlock =
           """
           a.properties    | x=1~x=2     | :2: x is set in line 1 already
-          a.properties    | ~name=b     | :2: a pipeline has the name of its file
           a.json          | {~"x": [1]} | :2: x must be a text
           a.json          | {~"x": 1,,  | :2: this is no JSON
           a.conf          | x=1         | rename the file

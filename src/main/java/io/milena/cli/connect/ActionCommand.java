@@ -2,6 +2,8 @@ package io.milena.cli.connect;
 
 import io.milena.cli.Output;
 import io.milena.cli.Several;
+import io.milena.notation.Utf8;
+import io.milena.pipeline.message.Verdict;
 import io.milena.pipeline.message.WorkerRequest;
 import io.milena.pipeline.message.WorkerRequest.Action;
 import java.util.List;
@@ -35,9 +37,12 @@ abstract class ActionCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws ExecutionException, InterruptedException {
-    workers.ask(WorkerRequest.of(action, name, List.of()));
+    List<Verdict> verdicts = workers.ask(WorkerRequest.of(action, name, List.of()));
     Several several = new Several(output, "pipeline");
     several.done(name, done);
+    verdicts.stream()
+        .flatMap(verdict -> verdict.findings().stream())
+        .forEach(finding -> output.warning(Utf8.printable(finding.text())));
     return several.finish();
   }
 

@@ -83,11 +83,11 @@ final class ApplyCommand implements Callable<Integer> {
   private void print(Verdict verdict) {
     output.line(verdict.name() + ": " + (isDryRun ? "would be " : "") + word(verdict.change()));
     verdict.differences().forEach(difference -> output.line("  " + difference));
-    if (!isDryRun) {
+    if (!isDryRun || verdict.change() == Verdict.Change.REMOVED) {
       verdict.findings().stream()
           .filter(Finding::isComplaint)
           .forEach(finding -> output.line("  " + text(verdict, finding)));
-    } else if (verdict.change() != Verdict.Change.REMOVED) {
+    } else {
       printSteps(verdict);
       verdict.samples().forEach(this::printSample);
       output.line("");

@@ -1,12 +1,11 @@
 package io.milena.connect.dryrun;
 
 import static io.milena.pipeline.Finding.Step.LOGIN;
-import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.milena.pipeline.Causes;
 import io.milena.pipeline.Finding.Severity;
-import io.milena.pipeline.KnownConnector;
-import java.net.URLEncoder;
+import io.milena.pipeline.cdc.PostgresRules;
+import io.milena.pipeline.cdc.Problem;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -64,58 +63,55 @@ final class ChangeLogCheck {
   private ChangeLogCheck() {}
 
   static void run(Trial trial) throws InterruptedException {
-    String scheme = KnownConnector.simpleName(trial.connector().getClass().getPackageName());
-    List<Condition> conditions = CONDITIONS.get(scheme);
+    List<Condition> conditions = CONDITIONS.get(Jdbc.scheme(trial));
     if (conditions == null || trial.setting("snapshot.mode").equals("initial_only")) {
       return;
     }
-    // The password must not go by a connection that is less safe than the connector's own.
-    if (trial.settings.keySet().stream()
-        .anyMatch(setting -> setting.matches("(?i)driver\\..*|database\\..*(ssl|tls).*"))) {
-      trial.add(
-          LOGIN,
-          Severity.NOTE,
-          "",
-          "with settings for TLS or the driver, it is not checked whether the database logs its"
-              + " changes");
-      return;
-    }
-    String port = trial.setting("database.port");
-    String url =
-        "jdbc:%s://%s%s/%s"
-            .formatted(
-                scheme,
-                trial.setting("database.hostname"),
-                port.isEmpty() ? "" : ":" + port,
-                URLEncoder.encode(trial.setting("database.dbname"), UTF_8));
+    boolean isPostgres = Jdbc.scheme(trial).equals("postgresql");
     try {
       trial
-          .inConnector(() -> unmet(trial, url, conditions))
-          .forEach(each -> trial.add(LOGIN, each.severity, "database.hostname", each.text));
+          .inConnector(() -> problems(trial, conditions, isPostgres))
+          .forEach(each -> trial.add(LOGIN, each.severity(), each.setting(), each.text()));
     } catch (ExecutionException failure) {
-      trial.add(
-          LOGIN,
-          Severity.NOTE,
-          "",
-          "it is not known whether the database logs its changes: " + Causes.sentence(failure));
+      if (isPostgres
+          && !trial.setting("publication.autocreate.mode").equalsIgnoreCase("disabled")) {
+        trial.fault(
+            LOGIN,
+            "database.hostname",
+            "cannot check whether the tables can be published safely (%s): create the publication yourself and set publication.autocreate.mode = disabled"
+                .formatted(Causes.sentence(failure)));
+      } else {
+        trial.add(
+            LOGIN,
+            Severity.NOTE,
+            "",
+            "it is not known whether the database logs its changes: " + Causes.sentence(failure));
+      }
     }
   }
 
-  private static List<Condition> unmet(Trial trial, String url, List<Condition> conditions)
+  private static List<Problem> problems(Trial trial, List<Condition> conditions, boolean isPostgres)
       throws SQLException {
-    List<Condition> unmet = new ArrayList<>();
-    try (Connection connection =
-            Jdbc.connect(trial, url, "database.")
-                .orElseThrow(() -> new SQLException("no driver takes " + url));
+    List<Problem> problems = new ArrayList<>();
+    try (Connection connection = Jdbc.connectToSource(trial);
         Statement statement = connection.createStatement()) {
       for (Condition condition : conditions) {
         try (ResultSet row = statement.executeQuery("SELECT " + condition.holds)) {
           if (row.next() && !row.getBoolean(1)) {
-            unmet.add(condition);
+            problems.add(new Problem(condition.severity, "database.hostname", condition.text));
           }
         }
       }
+      if (isPostgres) {
+        String publication = trial.setting("publication.name");
+        problems.addAll(
+            PostgresRules.check(
+                trial.settings,
+                trial.running,
+                PostgresCatalog.publication(connection, publication),
+                PostgresCatalog.tables(connection, publication)));
+      }
     }
-    return unmet;
+    return problems;
   }
 }

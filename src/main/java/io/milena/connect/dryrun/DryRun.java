@@ -11,6 +11,7 @@ import io.milena.pipeline.message.Verdict;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.connect.runtime.isolation.LoaderSwap;
 import org.slf4j.Logger;
@@ -29,8 +30,17 @@ public final class DryRun {
   private final List<ConsumerRecord<byte[], byte[]>> wouldBeWritten = new ArrayList<>();
   private final List<Need> needsOfSources = new ArrayList<>();
 
-  /** What was found of one pipeline. */
-  public record Result(List<Finding> findings, List<List<Verdict.Stage>> samples) {}
+  /**
+   * The result for one pipeline.
+   *
+   * @param uncopiedTables the tables that the change adds without their existing rows
+   */
+  public record Result(
+      List<Finding> findings, List<List<Verdict.Stage>> samples, List<String> uncopiedTables) {
+
+    /** The result for a pipeline that was not checked. */
+    public static final Result NONE = new Result(List.of(), List.of(), List.of());
+  }
 
   private interface Check {
     void run() throws Exception;
@@ -42,16 +52,20 @@ public final class DryRun {
     this.withRecords = withRecords;
   }
 
-  /** Tries the next one. */
-  public Result of(Pipeline pipeline) {
+  /**
+   * Checks the next pipeline.
+   *
+   * @param running the settings of the connector that it would replace; empty if there is none
+   */
+  public Result of(Pipeline pipeline, Map<String, String> running) {
     if (pipeline.settings().isEmpty() && !pipeline.faults().isEmpty()) {
       List<Finding> findings = new ArrayList<>(pipeline.faults());
       EnumSet.range(Step.VALUES, Step.RECORDS)
           .forEach(step ->
               findings.add(new Finding(step, Severity.SKIPPED, 0, "the file cannot be read")));
-      return new Result(findings, List.of());
+      return new Result(findings, List.of(), List.of());
     }
-    Trial trial = new Trial(worker, pipeline);
+    Trial trial = new Trial(worker, pipeline, running);
     TopicsStep topics =
         new TopicsStep(
             trial, needsOfSources, wouldBeWritten, withRecords ? Severity.FAULT : Severity.WARNING);
@@ -66,10 +80,11 @@ public final class DryRun {
     }
     // Last, for only records show which topics a source writes to.
     run(trial, Step.TOPICS, topics::run);
+    run(trial, Step.TOPICS, () -> SchemaHistoryCheck.run(trial));
     if (!trial.isSink()) {
       needsOfSources.addAll(Need.of(worker.group(), trial.settings, false));
     }
-    return new Result(trial.findings(), trial.samples);
+    return new Result(trial.findings(), trial.samples, trial.uncopiedTables);
   }
 
   private void run(Trial trial, Step step, Check check) {

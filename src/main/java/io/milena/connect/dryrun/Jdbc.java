@@ -1,5 +1,9 @@
 package io.milena.connect.dryrun;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.milena.pipeline.KnownConnector;
+import java.net.URLEncoder;
 import java.sql.Connection;
 import java.sql.Driver;
 import java.sql.SQLException;
@@ -7,6 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.ServiceLoader;
+import org.apache.kafka.common.utils.Utils;
 
 /** Connections by the drivers that lie with a connector. */
 final class Jdbc {
@@ -19,7 +24,43 @@ final class Jdbc {
    * @param prefix of the settings with the user and the password
    */
   static Optional<Connection> connect(Trial trial, String url, String prefix) throws SQLException {
-    Properties login = new Properties();
+    return connect(trial, url, prefix, new Properties());
+  }
+
+  /** Returns the last part of the package of a Debezium source, which is also its JDBC scheme. */
+  static String scheme(Trial trial) {
+    return KnownConnector.simpleName(trial.connector().getClass().getPackageName());
+  }
+
+  /** Connects to the database of a Debezium source for PostgreSQL, MySQL or MariaDB. */
+  static Connection connectToSource(Trial trial) throws SQLException {
+    Properties options = new Properties();
+    if (scheme(trial).equals("postgresql")) {
+      // Debezium passes these to the driver unchanged, including the TLS settings.
+      options.putAll(Utils.entriesWithPrefix(trial.settings, "database."));
+      options.putAll(Utils.entriesWithPrefix(trial.settings, "driver."));
+    } else if (!scheme(trial).matches("mysql|mariadb")) {
+      throw new SQLException("this kind of database is not queried");
+    } else if (trial.settings.keySet().stream()
+        .anyMatch(
+            setting -> setting.matches("(?i)driver\\..*|database\\.(?!history).*(ssl|tls).*"))) {
+      // The password must not cross a connection that is less secure than the connector's own.
+      throw new SQLException("a database with TLS or driver settings is not queried");
+    }
+    String port = trial.setting("database.port");
+    String url =
+        "jdbc:%s://%s%s/%s"
+            .formatted(
+                scheme(trial),
+                trial.setting("database.hostname"),
+                port.isEmpty() ? "" : ":" + port,
+                URLEncoder.encode(trial.setting("database.dbname"), UTF_8));
+    return connect(trial, url, "database.", options)
+        .orElseThrow(() -> new SQLException("no driver accepts " + url));
+  }
+
+  private static Optional<Connection> connect(
+      Trial trial, String url, String prefix, Properties login) throws SQLException {
     Map.of("user", "user", "username", "user", "password", "password")
         .forEach((setting, property) -> {
           if (trial.settings.containsKey(prefix + setting)) {

@@ -60,6 +60,13 @@ final class LoginStep {
           secret,
           "%s: check the user and %s"
               .formatted(said, secret.equals(blamed) ? "the password" : secret));
+    } else if (complaint.matches("(?s).*MySQL version \\S*MariaDB.*")) {
+      trial.fault(
+          LOGIN,
+          Pipeline.CONNECTOR,
+          "the server is MariaDB, which has its own connector since Debezium 2.7: set"
+              + " connector.class = io.debezium.connector.mariadb.MariaDbConnector and run"
+              + " 'bin/milena connect install debezium-mariadb'");
     } else if (complaint.contains("PKIX path building failed")) {
       trial.fault(
           LOGIN,
@@ -101,6 +108,7 @@ final class LoginStep {
       trial.add(LOGIN, SKIPPED, "", "nothing is known against it, but values are wrong");
     } else if (trial.isDebeziumSource()) {
       ChangeLogCheck.run(trial);
+      AddedTablesCheck.run(trial);
     }
   }
 

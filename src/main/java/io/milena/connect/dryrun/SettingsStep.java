@@ -46,7 +46,9 @@ final class SettingsStep {
   private static final Pattern HANDED_ON =
       Pattern.compile(
           "((producer|consumer|admin)\\.override|(key|value|header)\\.converter|topic\\.creation|schema\\.history\\.internal"
-              + "|driver|hibernate|iceberg|(source|target)\\.(cluster|consumer|producer|admin))\\..*"
+              + "|post\\.processors|signal\\.(kafka|consumer)|driver|hibernate|iceberg|(source|target)\\.(cluster|consumer|producer|admin))\\..*"
+              // Options of JDBC drivers are written in camel case.
+              + "|database\\.[a-z]+[A-Z]\\w*"
               // Debezium's transform reads it without declaring it.
               + "|.*\\.replace\\.null\\.with\\.default");
 
@@ -78,7 +80,9 @@ final class SettingsStep {
     known.addAll(Pipeline.items(written, UNCHECKED));
     written.keySet().stream()
         .filter(setting ->
-            !known.contains(setting) && unknownPrefixes.stream().noneMatch(setting::startsWith))
+            !known.contains(setting)
+                && !trial.pipeline.isExplained(setting)
+                && unknownPrefixes.stream().noneMatch(setting::startsWith))
         .forEach(this::unknown);
   }
 
@@ -86,8 +90,17 @@ final class SettingsStep {
     Map<String, ConfigProvider> providers = trial.worker.providers();
     try {
       trial.settings.replaceAll((setting, value) -> resolve(providers, setting, value));
+      resolveRunning(providers);
     } finally {
       providers.forEach((name, provider) -> Utils.closeQuietly(provider, name));
+    }
+  }
+
+  private void resolveRunning(Map<String, ConfigProvider> providers) {
+    try {
+      trial.running.putAll(new ConfigTransformer(providers).transform(trial.running).data());
+    } catch (KafkaException _) {
+      // The new file may be the fix for a variable that cannot be resolved.
     }
   }
 
@@ -184,7 +197,9 @@ final class SettingsStep {
                   nearest(name, classes)
                       .or(() -> nearest(name + "$Value", classes))
                       .map(meant -> "did you mean " + meant + "?")
-                      .orElse("'bin/milena connect install GROUP:ARTIFACT:VERSION' fetches it")));
+                      .orElse(
+                          "run 'bin/milena connect install GROUP:ARTIFACT:VERSION' or 'bin/milena"
+                              + " connect install FILE.jar', and restart the worker")));
     }
   }
 
@@ -266,7 +281,7 @@ final class SettingsStep {
           SETTINGS,
           WARNING,
           setting,
-          "%s is not among the declared settings: leave it out or, if it is right, name it in %s"
+          "%s is not among the declared settings and is probably ignored: check whether the connector's manual names a successor or, if it is right, name it in %s"
               .formatted(setting, UNCHECKED));
     }
   }

@@ -11,6 +11,7 @@ import io.milena.pipeline.message.Verdict;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -22,7 +23,6 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.connect.connector.Connector;
 import org.apache.kafka.connect.errors.ConnectException;
-import org.apache.kafka.connect.runtime.isolation.Plugins;
 import org.apache.kafka.connect.sink.SinkConnector;
 import org.apache.kafka.connect.util.LoggingContext;
 import org.jspecify.annotations.Nullable;
@@ -39,26 +39,25 @@ final class Trial {
   /** All of the connector's; after the first step with the values of {@code ${...}}. */
   final Map<String, String> settings;
 
+  /** The settings of the connector that runs under this name; empty if there is none. */
+  final Map<String, String> running;
+
+  /** The tables that this change adds without their existing rows. */
+  final List<String> uncopiedTables = new ArrayList<>();
+
   final List<List<Verdict.Stage>> samples = new ArrayList<>();
 
   private final Set<Finding> findings = new LinkedHashSet<>();
   private final Set<String> faulty = new HashSet<>();
   private final @Nullable Connector connector;
 
-  Trial(Workplace worker, Pipeline pipeline) {
+  Trial(Workplace worker, Pipeline pipeline, Map<String, String> running) {
+    this.running = new HashMap<>(running);
     this.worker = worker;
     this.pipeline = pipeline;
     settings = ConnectorSettings.of(pipeline, worker.group(), worker.login());
-    findings.addAll(pipeline.faults());
-    connector = find(worker.plugins(), setting(Pipeline.CONNECTOR));
-  }
-
-  private static @Nullable Connector find(Plugins plugins, String name) {
-    try {
-      return name.isEmpty() ? null : plugins.newConnector(name);
-    } catch (ConnectException _) {
-      return null;
-    }
+    findings.addAll(pipeline.findings());
+    connector = worker.newConnector(setting(Pipeline.CONNECTOR));
   }
 
   boolean hasConnector() {

@@ -9,9 +9,12 @@ import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.config.provider.ConfigProvider;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
+import org.apache.kafka.connect.connector.Connector;
+import org.apache.kafka.connect.errors.ConnectException;
 import org.apache.kafka.connect.runtime.Herder;
 import org.apache.kafka.connect.runtime.WorkerConfig;
 import org.apache.kafka.connect.runtime.isolation.Plugins;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What a dry run needs of its worker.
@@ -31,6 +34,19 @@ public record Workplace(
   /** The worker's: HOST:PORT of its REST API. */
   public String id() {
     return herder.connectMetrics().workerId();
+  }
+
+  /** Returns whether the worker has a connector of this class name or alias. */
+  public boolean hasConnector(String name) {
+    return newConnector(name) != null;
+  }
+
+  @Nullable Connector newConnector(String name) {
+    try {
+      return name.isEmpty() ? null : plugins().newConnector(name);
+    } catch (ConnectException _) {
+      return null;
+    }
   }
 
   Plugins plugins() {

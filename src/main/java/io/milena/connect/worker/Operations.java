@@ -8,14 +8,17 @@ import io.milena.pipeline.Finding;
 import io.milena.pipeline.Pipeline;
 import io.milena.pipeline.PipelineFile;
 import io.milena.pipeline.WorkerDirectory;
+import io.milena.pipeline.cdc.PostgresRules;
 import io.milena.pipeline.message.Verdict;
 import io.milena.pipeline.message.Verdict.Change;
 import io.milena.pipeline.message.WorkerAnswer;
 import io.milena.pipeline.message.WorkerRequest;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.apache.kafka.connect.runtime.Herder;
 import org.apache.kafka.connect.runtime.rest.entities.ConnectorInfo;
 import org.apache.kafka.connect.runtime.rest.errors.ConnectRestException;
@@ -52,7 +55,9 @@ final class Operations {
         case PAUSE -> herder.pauseConnector(existing(name));
         case RESUME -> herder.resumeConnector(existing(name));
         case RESET -> reset(existing(name));
-        case REMOVE -> remove(existing(name));
+        case REMOVE -> {
+          return WorkerAnswer.done(List.of(remove(existing(name))));
+        }
       }
       log(name, request.action() + " was asked for");
       return WorkerAnswer.done(List.of());
@@ -70,7 +75,7 @@ final class Operations {
     List<Verdict> verdicts = new ArrayList<>();
     for (Pipeline pipeline :
         files.stream()
-            .map(Pipeline::new)
+            .map(file -> new Pipeline(file).translated(worker::hasConnector))
             .sorted(Comparator.comparing(Pipeline::readsTopics))
             .toList()) {
       boolean isOnly =
@@ -94,10 +99,17 @@ final class Operations {
               + home
               + ": change that, or choose another name");
     }
+    if (running.isEmpty() && !running(pipeline.declaredName()).isEmpty()) {
+      return refused(
+          pipeline,
+          "a pipeline named '%s' is running, and this file would start a second one: rename the file, or remove its 'name'"
+              .formatted(pipeline.declaredName()));
+    }
     Map<String, String> wanted = ConnectorSettings.of(pipeline, worker.group(), worker.login());
+    addUncopied(wanted, Pipeline.items(running, ConnectorSettings.UNCOPIED_TABLES));
     boolean isSame = running.equals(wanted) && pipeline.faults().isEmpty();
-    DryRun.Result result =
-        isSame && !isDryRun ? new DryRun.Result(List.of(), List.of()) : dryRun.of(pipeline);
+    DryRun.Result result = isSame && !isDryRun ? DryRun.Result.NONE : dryRun.of(pipeline, running);
+    addUncopied(wanted, result.uncopiedTables());
     Change change = running.isEmpty() ? Change.CREATED : Change.CHANGED;
     if (result.findings().stream().anyMatch(each -> each.severity() == Finding.Severity.FAULT)) {
       change = Change.REFUSED;
@@ -116,8 +128,26 @@ final class Operations {
         pipeline.file().fileName(),
         change,
         change == Change.CHANGED ? ConnectorSettings.differences(running, wanted) : List.of(),
-        result.findings(),
+        change == Change.CHANGED
+            ? Stream.concat(result.findings().stream(), leftovers(running, wanted).stream())
+                .toList()
+            : result.findings(),
         result.samples());
+  }
+
+  private static void addUncopied(Map<String, String> settings, List<String> tables) {
+    if (!tables.isEmpty() && ConnectorSettings.copiesRowsOnce(settings)) {
+      settings.merge(
+          ConnectorSettings.UNCOPIED_TABLES,
+          String.join(", ", tables),
+          (some, more) -> some + ", " + more);
+    }
+  }
+
+  private static List<Finding> leftovers(Map<String, String> before, Map<String, String> after) {
+    return PostgresRules.leftovers(before, after).stream()
+        .map(text -> new Finding(Finding.Step.LOGIN, Finding.Severity.WARNING, 0, text))
+        .toList();
   }
 
   private static Verdict refused(Pipeline pipeline, String fault) {
@@ -136,11 +166,10 @@ final class Operations {
     List<Verdict> verdicts = new ArrayList<>();
     for (String name : List.copyOf(herder.connectors())) {
       if (isFrom(name, directory) && files.stream().noneMatch(file -> file.name().equals(name))) {
-        if (!isDryRun) {
-          rest.call("DELETE", name, "", null);
-          log(name, "Removed, as its file is gone; its offsets are kept");
-        }
-        verdicts.add(Verdict.removed(name));
+        verdicts.add(
+            isDryRun
+                ? removal(name)
+                : delete(name, "Removed, as its file is gone; its offsets are kept"));
       }
     }
     return verdicts;
@@ -150,7 +179,7 @@ final class Operations {
     return !directory.isEmpty() && directory.equals(running(name).get(ConnectorSettings.DIRECTORY));
   }
 
-  private void remove(String name) throws InterruptedException {
+  private Verdict remove(String name) throws InterruptedException {
     String followed =
         worker.settings().originalsStrings().getOrDefault(WorkerDirectory.PIPELINES, "");
     if (isFrom(name, followed)) {
@@ -159,7 +188,21 @@ final class Operations {
           "the worker follows %s, from where %s would come back: remove its file there"
               .formatted(followed, name));
     }
+    return delete(name, "Removed on request; its offsets are kept");
+  }
+
+  private Verdict delete(String name, String message) throws InterruptedException {
+    Verdict verdict = removal(name);
     rest.call("DELETE", name, "", null);
+    log(name, message);
+    try (LoggingContext _ = WorkerLogs.of(name)) {
+      verdict.findings().forEach(finding -> LOG.warn("{}", finding.text()));
+    }
+    return verdict;
+  }
+
+  private Verdict removal(String name) {
+    return Verdict.removed(name, leftovers(running(name), Map.of()));
   }
 
   private void reset(String name) throws InterruptedException {
@@ -167,6 +210,10 @@ final class Operations {
     rest.call("PUT", name, "/stop", null);
     try {
       rest.call("DELETE", name, "/offsets", null);
+      Map<String, String> settings = new HashMap<>(running(name));
+      if (settings.remove(ConnectorSettings.UNCOPIED_TABLES) != null) {
+        rest.call("PUT", name, "/config", settings);
+      }
     } finally {
       if (before.equals("PAUSED")) {
         herder.pauseConnector(name);

@@ -129,6 +129,10 @@ final class Supervisor {
       return "made or changed by REST: 'bin/milena connect apply FILE --dry-run' shows how it"
           + " differs from a file";
     }
+    String uncopied = settings.get(ConnectorSettings.UNCOPIED_TABLES);
+    if (uncopied != null) {
+      return ConnectorSettings.uncopiedRemark(connector.name(), uncopied);
+    }
     return hasSeenNothing && connector.type() == ConnectorType.SINK
         ? "no record has come from %s yet"
             .formatted(settings.getOrDefault("topics", settings.get("topics.regex")))

@@ -122,6 +122,9 @@ public final class PipelineEndpoints {
   private CompletionStage<HttpResponse> done(Exchange exchange, Action action) {
     return workers
         .ask(exchange, WorkerRequest.of(action, exchange.path("name"), List.of()))
-        .thenApply(_ -> HttpResponse.create().withStatus(204));
+        .thenApply(verdicts ->
+            verdicts.isEmpty() || verdicts.getFirst().findings().isEmpty()
+                ? HttpResponse.create().withStatus(204)
+                : Answers.json(200, Messages.tree(verdicts.getFirst())));
   }
 }

@@ -37,9 +37,9 @@ public record Verdict(
    */
   public record Stage(String name, String topic, String key, String value) {}
 
-  /** Of a connector whose file is gone. */
-  public static Verdict removed(String name) {
-    return new Verdict(name, "", Change.REMOVED, List.of(), List.of(), List.of());
+  /** Returns the verdict for a removed connector, with warnings about what it leaves behind. */
+  public static Verdict removed(String name, List<Finding> warnings) {
+    return new Verdict(name, name, Change.REMOVED, List.of(), warnings, List.of());
   }
 
   /** Its faults, each with file and line. */

@@ -111,7 +111,7 @@ public final class GrantCommand implements Callable<Integer> {
         List<Need> own =
             Need.of(
                 group.group(),
-                ConnectorSettings.of(pipeline, group.group(), Set.of()),
+                ConnectorSettings.of(pipeline.translated(_ -> true), group.group(), Set.of()),
                 pipeline.readsTopics());
         if (own.stream().anyMatch(need -> need.resource().name().matches("\\*|.*\\$\\{.*"))) {
           throw CliException.usage(

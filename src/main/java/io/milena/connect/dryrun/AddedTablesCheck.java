@@ -1,0 +1,81 @@
+package io.milena.connect.dryrun;
+
+import io.milena.pipeline.ConnectorSettings;
+import io.milena.pipeline.Finding;
+import io.milena.pipeline.cdc.Table;
+import io.milena.pipeline.cdc.TableFilter;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.ExecutionException;
+
+/**
+ * Finds the tables that a changed file adds to a running Debezium source. Debezium takes its
+ * snapshot only when it has no offsets, so it never copies the existing rows of those tables.
+ */
+final class AddedTablesCheck {
+
+  private AddedTablesCheck() {}
+
+  static void run(Trial trial) throws InterruptedException {
+    if (trial.running.isEmpty()
+        || !ConnectorSettings.copiesRowsOnce(trial.settings)
+        // Offsets belong to the prefix, so a new prefix starts with a snapshot.
+        || !trial.setting("topic.prefix").equals(trial.running.get("topic.prefix"))) {
+      return;
+    }
+    TableFilter before = new TableFilter(trial.running);
+    TableFilter after = new TableFilter(trial.settings);
+    List<String> added = after.additionsSince(before);
+    if (added.isEmpty()) {
+      return;
+    }
+    try {
+      added = trial.inConnector(() -> addedWithRows(trial, before, after));
+    } catch (ExecutionException _) {
+      // The database cannot be queried, so the added entries of the lists are reported instead.
+    }
+    if (!added.isEmpty()) {
+      trial.uncopiedTables.addAll(added);
+      trial.add(
+          Finding.Step.LOGIN,
+          Finding.Severity.WARNING,
+          "table.include.list",
+          ConnectorSettings.uncopiedRemark(trial.pipeline.name(), String.join(", ", added)));
+    }
+  }
+
+  private static List<String> addedWithRows(Trial trial, TableFilter before, TableFilter after)
+      throws SQLException {
+    try (Connection connection = Jdbc.connectToSource(trial);
+        Statement statement = connection.createStatement()) {
+      List<Table> added = new ArrayList<>();
+      try (ResultSet row =
+          statement.executeQuery(
+              "SELECT table_schema, table_name FROM information_schema.tables WHERE table_type IN"
+                  + " ('BASE TABLE', 'SYSTEM VERSIONED') AND table_schema NOT IN ('pg_catalog',"
+                  + " 'information_schema') ORDER BY 1, 2")) {
+        while (row.next()) {
+          Table table = new Table(row.getString(1), row.getString(2));
+          if (after.includes(table) && !before.includes(table)) {
+            added.add(table);
+          }
+        }
+      }
+      List<String> withRows = new ArrayList<>();
+      String quote = connection.getMetaData().getIdentifierQuoteString();
+      for (Table table : added) {
+        try (ResultSet row =
+            statement.executeQuery("SELECT 1 FROM " + table.quoted(quote) + " LIMIT 1")) {
+          if (row.next()) {
+            withRows.add(table.toString());
+          }
+        }
+      }
+      return withRows;
+    }
+  }
+}

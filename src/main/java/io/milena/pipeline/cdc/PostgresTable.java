@@ -1,0 +1,34 @@
+package io.milena.pipeline.cdc;
+
+import java.util.List;
+
+/**
+ * The facts about a PostgreSQL table that decide whether its changes can be captured.
+ *
+ * @param ancestors the tables that it is a partition of or inherits from; publishing one of them
+ *     publishes this table too
+ * @param isPartition whether its ancestors are partitioned tables
+ * @param isLogged false for an unlogged table
+ * @param hasPrimaryKey whether it has a primary key that is not deferrable
+ * @param hasLargeValues whether its columns can be stored out of line (TOAST)
+ * @param isReselectable whether Debezium can query those columns by the primary key
+ * @param isPublished whether the source's publication contains it already
+ */
+public record PostgresTable(
+    Table name,
+    List<Table> ancestors,
+    boolean isPartition,
+    boolean isLogged,
+    boolean hasPrimaryKey,
+    Identity identity,
+    boolean hasLargeValues,
+    boolean isReselectable,
+    boolean isPublished) {
+
+  /** The effective replica identity: the columns by which the log identifies a changed row. */
+  public enum Identity {
+    NONE,
+    KEY,
+    FULL
+  }
+}
