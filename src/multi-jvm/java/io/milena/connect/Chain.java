@@ -1,5 +1,7 @@
 package io.milena.connect;
 
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.milena.FreePorts;
@@ -31,11 +33,11 @@ final class Chain implements AutoCloseable {
 
   final Path pipelines;
   final int shopPort = FreePorts.next();
+  final int searchPort = FreePorts.next();
   final Scripts scripts;
   final NodeProcess node;
 
   private final Path directory;
-  private final int searchPort = FreePorts.next();
   private final HttpClient http =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
   private final Map<String, Path> workers = new HashMap<>();
@@ -76,6 +78,19 @@ final class Chain implements AutoCloseable {
     }
   }
 
+  static void assumeMariaDb() throws IOException, InterruptedException {
+    assumeTrue(
+        new ProcessBuilder("bash", "-c", "PATH=$PATH:/usr/sbin; hash mariadbd mariadb")
+                .start()
+                .waitFor()
+            == 0,
+        "no MariaDB here: .ci/run installs mariadb-server-core and mariadb-client-core");
+  }
+
+  void grant(Path files) {
+    milena(0, "connect grant %s --data %s".formatted(files, first().path()));
+  }
+
   /** Starts all but workers. */
   void start() throws Exception {
     node.launch();
@@ -92,13 +107,14 @@ final class Chain implements AutoCloseable {
   }
 
   /** Starts one that is missed sooner than usual; its id. */
-  String startWorker(String name) throws Exception {
+  String startWorker(String name, String... options) throws Exception {
     String id = "127.0.0.1:" + FreePorts.next();
     workers.put(id, directory.resolve(name));
     scripts.run(
         0,
         "bin/milena connect start --daemon --listen %s --data %s --config %s -o scheduled.rebalance.max.delay.ms=0 -o session.timeout.ms=4000 -o heartbeat.interval.ms=500 -o consumer.session.timeout.ms=4000 -o consumer.heartbeat.interval.ms=500"
-            .formatted(id, workers.get(id), first().login()));
+            .formatted(id, workers.get(id), first().login()),
+        options);
     return id;
   }
 

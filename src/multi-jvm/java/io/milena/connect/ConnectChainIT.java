@@ -2,7 +2,6 @@ package io.milena.connect;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.milena.cli.ExitCode;
 import io.milena.pipeline.WorkerDirectory;
@@ -38,15 +37,10 @@ class ConnectChainIT {
   @BeforeAll
   @Timeout(900)
   static void start() throws Exception {
-    assumeTrue(
-        new ProcessBuilder("bash", "-c", "PATH=$PATH:/usr/sbin; hash mariadbd mariadb")
-                .start()
-                .waitFor()
-            == 0,
-        "no MariaDB here: .ci/run installs mariadb-server-core and mariadb-client-core");
+    Chain.assumeMariaDb();
     chain = new Chain(directory);
     chain.start();
-    grant(chain.pipelines);
+    chain.grant(chain.pipelines);
     worker = chain.startWorker("first");
     firstDryRun = chain.milena(0, "connect apply --dry-run " + chain.pipelines);
     topicsAfterDryRun = chain.milena(0, "topics list --names");
@@ -207,7 +201,7 @@ class ConnectChainIT {
                 .text("search")
                 .replace("errors.tolerance = all", "")
                 .replace("index = products", "index = strict"));
-    grant(strict);
+    chain.grant(strict);
     chain.milena(0, "connect apply " + strict);
     chain.sql(
         """
@@ -293,10 +287,6 @@ class ConnectChainIT {
         IntStream.range(first, first + 100)
             .mapToObj("INSERT INTO products (prod_name, price) VALUES ('New %d', 1);"::formatted)
             .collect(Collectors.joining()));
-  }
-
-  private static void grant(Path pipelines) {
-    chain.milena(0, "connect grant %s --data %s".formatted(pipelines, chain.first().path()));
   }
 
   private static String faults(String name, String text) throws IOException {

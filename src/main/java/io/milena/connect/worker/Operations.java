@@ -169,7 +169,7 @@ final class Operations {
         verdicts.add(
             isDryRun
                 ? removal(name)
-                : delete(name, "Removed, as its file is gone; its offsets are kept"));
+                : delete(name, "Removed, because its file was deleted; its offsets are kept"));
       }
     }
     return verdicts;
