@@ -144,7 +144,7 @@ public final class KafkaAclsCommand implements Callable<Integer> {
     require(
         !removes || hasPrincipal || (operations.isEmpty() && !hasRole),
         "removing specific operations requires --allow-principal or --deny-principal");
-    require(!removes || isForced, "--remove does not ask for confirmation, so it requires --force");
+    require(!removes || isForced, "--remove has no confirmation prompt, so it requires --force");
   }
 
   private static void require(boolean condition, String problem) {

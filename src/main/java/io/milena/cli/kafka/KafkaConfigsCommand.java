@@ -109,7 +109,7 @@ public final class KafkaConfigsCommand implements Callable<Integer> {
     }
   }
 
-  /** Pairs the types with the names in their order; null stands for the default entity. */
+  /** Pairs the types with the names in their order; null denotes the default entity. */
   private Map<String, @Nullable String> entity() {
     Map<String, @Nullable String> entity = new LinkedHashMap<>();
     int position = 0;
