@@ -394,6 +394,7 @@ final class NodeStarter {
 
   private void serve(ActorSystem<Void> system, Services services, KafkaServer server) {
     LogRecovery.run(services.replicas(), data, starting);
+    services.producerIds().exclude(services.replicas().unallocatedProducerIds());
     // Not before: what a group appends must find the mark of the last clean stop removed.
     spawn(system, services.groups().behavior(), "groups");
     spawn(system, services.transactions().coordinator().behavior(), "transactions");

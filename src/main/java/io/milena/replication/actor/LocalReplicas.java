@@ -24,6 +24,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -225,6 +226,7 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
       follow(delta, image);
     } else if (roles.isOfThisLife(image)) {
       isCurrent = true;
+      opener.nextProducerId(image.next().producerId());
       follow(MetadataReplay.everything(image), image);
       chores.begin();
     }
@@ -401,6 +403,11 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
    */
   public void removeStrays() {
     strays.remove();
+  }
+
+  /** Returns the producer IDs that the logs had at startup, but the metadata had not allocated. */
+  public Set<Long> unallocatedProducerIds() {
+    return opener.unallocatedProducerIds();
   }
 
   /** From now on logs change: a crash after this makes the next start check them. */

@@ -4,14 +4,17 @@ import akka.actor.typed.ActorRef;
 import io.milena.common.Clock;
 import io.milena.log.LogDirectory;
 import io.milena.log.PartitionLog;
+import io.milena.log.producer.ActiveProducer;
 import io.milena.log.recovery.OpenState;
 import io.milena.log.segment.LogFailedException;
 import io.milena.replication.ReplicaConfig;
 import io.milena.replication.ReplicaRole;
 import io.milena.replication.actor.replica.ReplicaHandle;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -44,6 +47,9 @@ final class LogOpener {
   /** How many logs are in no log directory that can be used. */
   private final AtomicInteger nowhere = new AtomicInteger();
 
+  private final Set<Long> unallocatedProducerIds = ConcurrentHashMap.newKeySet();
+  private volatile long nextProducerId = Long.MAX_VALUE;
+
   private final RecoverySummary recovery = new RecoverySummary();
   private @Nullable ActorRef<ReplicaSupervisor.Command> supervisor;
 
@@ -72,6 +78,16 @@ final class LogOpener {
   /** Has this one start the actors of what is opened; before the first log is opened. */
   void startActorsBy(ActorRef<ReplicaSupervisor.Command> newSupervisor) {
     supervisor = newSupervisor;
+  }
+
+  /** Sets the first producer ID that the metadata had not allocated when the node started. */
+  void nextProducerId(long producerId) {
+    nextProducerId = producerId;
+  }
+
+  /** Returns the producer IDs that are in the logs although the metadata has not allocated them. */
+  Set<Long> unallocatedProducerIds() {
+    return unallocatedProducerIds;
   }
 
   /** Has the log of a replica opened, or made where there is none. Image thread. */
@@ -146,6 +162,12 @@ final class LogOpener {
       LOG.warn("{}", opened.report().summary());
     }
     settle(handle, opened);
+    if (directories.isStarting()) {
+      opened.log().activeProducers().stream()
+          .map(ActiveProducer::producerId)
+          .filter(id -> id >= nextProducerId)
+          .forEach(unallocatedProducerIds::add);
+    }
     supervisor()
         .tell(
             new ReplicaSupervisor.Start(
@@ -215,6 +237,13 @@ final class LogOpener {
   void summarize() {
     if (!recovery.untouched()) {
       LOG.info("{}", recovery.sentence(directories.cleanShutdown()));
+    }
+    if (!unallocatedProducerIds.isEmpty()) {
+      LOG.warn(
+          "The logs contain {} producer ID(s) that the metadata has not allocated, so the metadata"
+              + " is probably older than the logs. If it was restored from a backup, see"
+              + " docs/deletion.md",
+          unallocatedProducerIds.size());
     }
     if (nowhere.get() > 0) {
       LOG.error(

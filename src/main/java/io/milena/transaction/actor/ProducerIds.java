@@ -5,6 +5,7 @@ import io.milena.metadata.command.MetadataReply;
 import io.milena.metadata.command.MetadataService;
 import java.util.ArrayDeque;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.LongSupplier;
@@ -35,6 +36,7 @@ public final class ProducerIds {
   private Block current = Block.EMPTY;
   private Block following = Block.EMPTY;
   private boolean asking;
+  private Set<Long> excluded = Set.of();
 
   /** Ids from {@code next} to {@code end}, exclusive, of a block that had {@code size}. */
   private record Block(long next, long end, long size) {
@@ -56,6 +58,16 @@ public final class ProducerIds {
     this.metadata = metadata;
     this.nodeId = nodeId;
     this.nodeEpoch = nodeEpoch;
+  }
+
+  /**
+   * Never returns these IDs. If the metadata was restored from a backup, it allocates IDs again
+   * that a log still knows, and the log would discard the new producer's batches as duplicates.
+   */
+  public void exclude(Set<Long> producerIds) {
+    synchronized (lock) {
+      excluded = Set.copyOf(producerIds);
+    }
   }
 
   /** Asks for the first block, so that the first producer does not wait. */
@@ -90,6 +102,14 @@ public final class ProducerIds {
 
   /** The next id, or -1 when there is none; with the lock held. */
   private long take() {
+    long id = takeFromBlocks();
+    while (id >= 0 && excluded.contains(id)) {
+      id = takeFromBlocks();
+    }
+    return id;
+  }
+
+  private long takeFromBlocks() {
     if (current.isEmpty()) {
       current = following;
       following = Block.EMPTY;

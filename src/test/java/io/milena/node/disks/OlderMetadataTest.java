@@ -31,6 +31,7 @@ class OlderMetadataTest {
     try (TestNode node = TestNode.start(data);
         Admin admin = node.admin()) {
       create(admin, "recreated");
+      create(admin, "kept");
     }
     copy(data.resolve("metadata"), root.resolve("older"));
     try (TestNode node = TestNode.start(data);
@@ -38,6 +39,7 @@ class OlderMetadataTest {
       admin.deleteTopics(List.of("recreated")).all().get();
       create(admin, "recreated");
       create(admin, "newer");
+      assertThat(append(node, "kept")).isZero();
       assertThat(append(node, "recreated")).isZero();
       assertThat(append(node, "newer")).isZero();
       assertThat(cluster(node)).doesNotContain("quarantined");
@@ -46,6 +48,7 @@ class OlderMetadataTest {
     Files.move(root.resolve("older"), data.resolve("metadata"));
 
     try (TestNode node = TestNode.start(data)) {
+      assertThat(append(node, "kept")).as("not discarded as a duplicate of offset 0").isEqualTo(1);
       assertThat(cluster(node))
           .contains("node 1 has 2 quarantined log(s)")
           .contains(quarantined(data).stream().map(Path::toString).toList());
