@@ -112,12 +112,16 @@ sealed interface AvroLogicalType {
 
     static void print(byte[] unscaled, long scale, JsonGenerator out, Budget budget)
         throws IOException {
+      out.writeNumber(digits(unscaled, scale, budget));
+    }
+
+    static String digits(byte[] unscaled, long scale, Budget budget) {
       if (unscaled.length == 0 || unscaled.length > UNSCALED_BYTES_MAX || isExtreme(scale)) {
         throw new InvalidPayloadException("a decimal is empty or has too many digits");
       }
       String digits = new BigDecimal(new BigInteger(unscaled), (int) scale).toPlainString();
       budget.spend(digits.length());
-      out.writeNumber(digits);
+      return digits;
     }
 
     private static boolean isExtreme(long scale) {
@@ -279,7 +283,7 @@ sealed interface AvroLogicalType {
 
     private static final LocalDateTime EPOCH = LocalDate.EPOCH.atStartOfDay();
 
-    /** What the count means. */
+    /** The meaning of the count. */
     enum Kind {
       DATE("a date such as \"2026-01-31\""),
       TIME("a time such as \"12:00:00\""),

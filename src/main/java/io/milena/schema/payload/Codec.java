@@ -49,6 +49,7 @@ public sealed interface Codec permits AvroCodec, JsonCodec, ProtobufCodec {
   /**
    * Returns the codec whose JSON is meant for people. For Avro, logical types are numbers, dates,
    * times and UUIDs, and a union has no wrapper unless its value would be ambiguous without one.
+   * For Protobuf, the common decimal, date and time messages are converted.
    */
   default Codec readable() {
     return this;

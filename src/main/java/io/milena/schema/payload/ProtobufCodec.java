@@ -22,8 +22,9 @@ import org.apache.kafka.common.utils.internals.ByteUtils;
  * Payloads of a Protobuf message.
  *
  * @param types what an {@code Any} can hold: the messages of the file and of those that it imports
+ * @param isReadable whether the JSON is that of {@link ReadableProtobuf}
  */
-record ProtobufCodec(Descriptor type, TypeRegistry types) implements Codec {
+record ProtobufCodec(Descriptor type, TypeRegistry types, boolean isReadable) implements Codec {
 
   private static final int VARINT_BYTES_MAX = 5;
 
@@ -33,7 +34,8 @@ record ProtobufCodec(Descriptor type, TypeRegistry types) implements Codec {
     }
     return new ProtobufCodec(
         file.getMessageTypes().getFirst(),
-        TypeRegistry.newBuilder().add(file.getMessageTypes()).build());
+        TypeRegistry.newBuilder().add(file.getMessageTypes()).build(),
+        false);
   }
 
   @Override
@@ -48,7 +50,7 @@ record ProtobufCodec(Descriptor type, TypeRegistry types) implements Codec {
         .map(types::find)
         .filter(each -> each != null && each.getFile().equals(file))
         .findFirst()
-        .map(each -> new ProtobufCodec(each, types))
+        .map(each -> new ProtobufCodec(each, types, isReadable))
         .orElseThrow(() ->
             new InvalidPayloadException(
                 "the schema has no message %s, but %s"
@@ -68,7 +70,7 @@ record ProtobufCodec(Descriptor type, TypeRegistry types) implements Codec {
         chosen = choices.get(ByteUtils.readVarint(in));
         choices = chosen.getNestedTypes();
       }
-      return new ProtobufCodec(chosen, types);
+      return new ProtobufCodec(chosen, types, isReadable);
     } catch (BufferUnderflowException | IllegalArgumentException | IndexOutOfBoundsException _) {
       throw new InvalidPayloadException("its message indexes name no message of the schema");
     }
@@ -89,7 +91,16 @@ record ProtobufCodec(Descriptor type, TypeRegistry types) implements Codec {
   }
 
   @Override
+  public Codec readable() {
+    return new ProtobufCodec(type, types, ReadableProtobuf.appliesTo(types));
+  }
+
+  @Override
   public String toJson(byte[] payload) {
+    return isReadable ? ReadableProtobuf.toReadable(type, print(payload)) : print(payload);
+  }
+
+  private String print(byte[] payload) {
     validate(payload);
     try {
       return JsonFormat.printer()
@@ -106,6 +117,10 @@ record ProtobufCodec(Descriptor type, TypeRegistry types) implements Codec {
 
   @Override
   public byte[] fromJson(String json) {
+    return parse(isReadable ? ReadableProtobuf.fromReadable(type, json) : json);
+  }
+
+  private byte[] parse(String json) {
     try {
       JsonNode value = JsonCodec.tree(json);
       new ProtobufCheck(types, json.length()).json(type, value);

@@ -127,6 +127,31 @@ class CodecTest {
   }
 
   @Test
+  void readableProtobufHasDecimalsDatesAndTimes() throws Exception {
+    Codec codec =
+        codec(
+            "PROTOBUF",
+            """
+            syntax = "proto3";
+            import "confluent/type/decimal.proto";
+            import "google/type/date.proto";
+            import "google/type/timeofday.proto";
+            message Sale {
+              map<string, confluent.type.Decimal> net_prices = 1;
+              repeated google.type.Date days = 2;
+              google.type.TimeOfDay at = 3;
+            }\
+            """);
+    String json =
+        "{\"netPrices\":{\"a\":41.07},\"days\":[\"2026-01-31\",{\"year\":2026,\"month\":0,\"day\":0}],\"at\":\"12:00:00\"}";
+    byte[] payload = codec.readable().fromJson(json);
+    assertThat(codec.toJson(payload)).contains("{\"value\":\"EAs=\",\"precision\":4,\"scale\":2}");
+    assertThat(read(codec.readable(), Envelope.write(1, codec.readable(), json))).isEqualTo(json);
+    refused(
+        () -> codec.readable().fromJson("{\"net_prices\":{\"a\":\"x\"}}"), "not a valid confluent");
+  }
+
+  @Test
   void whatProtobufOnlyClaimsCostsNothing() throws Exception {
     Codec codec = codec("PROTOBUF", FILE, ITEM);
     refused(() -> codec.toJson(hex("0affffff7f")), "ended unexpectedly");
