@@ -73,7 +73,7 @@ public enum DataFormat {
     return first != 0 && first != -1 ? null : size == INT.sizeBytes ? INT : LONG;
   }
 
-  /** Returns the bytes that a search term may stand for: its UTF-8, a binary integer or a UUID. */
+  /** Returns the bytes that a search term may represent: its UTF-8, a binary integer or a UUID. */
   public static List<ByteBuffer> encodings(String text) {
     List<ByteBuffer> encodings = new ArrayList<>();
     for (DataFormat format : List.of(STRING, INT, LONG, UUID)) {

@@ -271,6 +271,15 @@ class CliOnNodeTest {
       assertThat(record.key()).containsExactly(0, 0, 0, 0, 0, 0, 0, 42);
       assertThat(new Decoding(connection, "prices", _ -> {}).csvRow(record))
           .endsWith(",42,12.50,,long,schema\r\n");
+      record.headers().add("attempt", new byte[] {0, 0, 0, 3});
+      assertThat(
+              new Decoding(connection, "prices", _ -> {})
+                  .apply(record)
+                  .headers()
+                  .lastHeader("attempt")
+                  .value())
+          .asString()
+          .isEqualTo("3");
     }
 
     assertThat(run("produce prices LINES")).isEqualTo(ExitCode.OK);

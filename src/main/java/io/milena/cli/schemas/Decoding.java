@@ -11,6 +11,7 @@ import io.milena.schema.payload.Envelope;
 import io.milena.schema.payload.InvalidPayloadException;
 import io.milena.wire.schema.SchemaChoice;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -20,6 +21,8 @@ import java.util.function.UnaryOperator;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.header.Header;
+import org.apache.kafka.common.header.internals.RecordHeader;
+import org.apache.kafka.common.header.internals.RecordHeaders;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
@@ -73,8 +76,18 @@ public final class Decoding implements UnaryOperator<ConsumerRecord<byte[], byte
         record.serializedValueSize(),
         keys.decode(record.key(), headers),
         values.decode(record.value(), headers),
-        record.headers(),
+        values.format == DataFormat.AUTO
+            ? new RecordHeaders(Arrays.stream(headers).map(Decoding::withNumberAsText).toList())
+            : record.headers(),
         record.leaderEpoch());
+  }
+
+  private static Header withNumberAsText(Header header) {
+    ByteBuffer bytes = ByteBuffer.wrap(header.value() == null ? new byte[0] : header.value());
+    DataFormat number = DataFormat.guess(bytes);
+    return number == null
+        ? header
+        : new RecordHeader(header.key(), Utils.utf8(number.deserialize(bytes)));
   }
 
   /** Returns a record as a row of CSV. */
