@@ -48,7 +48,7 @@ function schemasOf(part, topic, subjects, decoded) {
   ];
 }
 
-/** The format and the text with which the form begins for a key or value. Together they stand for exactly its bytes. */
+/** The format and the text with which the form begins for a key or value. Together they represent exactly its bytes. */
 function editable(part, decoded, schemas) {
   const text = decoded[part] ?? '';
   if (decoded[`${part}Schema`] || (!text && !(`${part}Base64` in decoded))) return [schemas[0]?.[0] ?? 'string', text];
@@ -90,7 +90,7 @@ export function Produce({ topic, label, look, raw = {}, decoded = {} }) {
     const [format, text] = editable(part, decoded, schemas);
     return { part, schemas, format, text };
   });
-  // What is not edited keeps its bytes. That also tells an empty key from none.
+  // An unedited key or value keeps its bytes, which also distinguishes an empty key from none.
   const entered = ({ part, format, text }, fields) => {
     const isKept = raw.topic && raw[part] !== null && fields[part] === text && fields[`${part}Format`] === format;
     if (isKept) return data('base64', base64Of(raw, part));

@@ -534,6 +534,7 @@ class ConsoleIT {
         "only node 3 has all records",
         "a replica is missing");
     visitor.inspect("why");
+    visitor.open("/topics/audit", "Records – in 1 partition");
     visitor.open(
         "/topics/audit/records", "for lack of a leader: 1 partition (0)", "Nothing found so far");
   }

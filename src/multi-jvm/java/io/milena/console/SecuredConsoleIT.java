@@ -78,7 +78,7 @@ class SecuredConsoleIT {
       assertThat(visitor.text()).doesNotContain("salaries", "Users and ACLs");
       assertThat(visitor.evaluate("document.cookie").asText()).isEmpty();
       visitor.open("/topics/orders/records");
-      visitor.press("Download");
+      visitor.press("Download JSON");
       assertThat(visitor.downloaded("orders.ndjson")).singleElement().asString().contains("first");
       visitor.open("/topics/salaries/records", "has no right");
     }

@@ -17,12 +17,14 @@ import org.jspecify.annotations.Nullable;
  * @param records offsets that can be read: compaction and transactions make them fewer records
  * @param written offsets that there ever were
  * @param sizeBytes of one replica of each partition
+ * @param isReported whether any leader has reported; otherwise the sums are unknown, not zero
  */
 record TopicRow(
     TopicImage topic,
     long records,
     long written,
     long sizeBytes,
+    boolean isReported,
     @Nullable Double recordsIn,
     @Nullable Double bytesIn,
     @Nullable Double bytesOut) {
@@ -46,6 +48,7 @@ record TopicRow(
         records,
         written,
         sizeBytes,
+        !told.isEmpty(),
         survey.recordsIn(told),
         survey.bytes(uses, true),
         survey.bytes(uses, false));
@@ -67,9 +70,9 @@ record TopicRow(
         .put(
             "replication_factor",
             image.replicaSetOf(topic.partitions().getFirst()).targetReplicas().size())
-        .put("records", records)
+        .put("records", isReported ? records : null)
         .put("written", written)
-        .put("size_bytes", sizeBytes)
+        .put("size_bytes", isReported ? sizeBytes : null)
         .put("records_in", recordsIn)
         .put("bytes_in", bytesIn)
         .put("bytes_out", bytesOut);
