@@ -1,10 +1,13 @@
 package io.milena.metadata.config;
 
+import io.milena.common.Spelling;
+import io.milena.metadata.config.UnsupportedNodeConfigs.Treatment;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigDef.ConfigKey;
@@ -28,6 +31,20 @@ public final class ConfigDefinitions {
   /** Forced to disk before the acknowledgement. */
   public static final String DURABILITY_FSYNC = "fsync";
 
+  private static final Set<String> PROTECTIONS =
+      Set.of(
+          "authorizer.class.name",
+          "principal.builder.class",
+          "sasl.oauthbearer.jwks.endpoint.url",
+          "sasl.server.callback.handler.class",
+          "ssl.client.auth",
+          CordonedDirs.CONFIG,
+          RegisteredSettings.CREATE_TOPIC_POLICY,
+          RegisteredSettings.ALTER_CONFIG_POLICY);
+
+  /** The edit distance up to which an unknown name counts as a misspelled protection. */
+  private static final int MISSPELLED_LETTERS_MAX = 2;
+
   private ConfigDefinitions() {}
 
   /** Topic configurations. */
@@ -45,23 +62,30 @@ public final class ConfigDefinitions {
     return GroupConfigDefinitions.DEFINITIONS;
   }
 
-  /** Whether a node configuration may change while nodes run, were it only to be ignored. */
+  /** Returns whether AlterConfigs accepts a node setting, which includes those without effect. */
   public static boolean isDynamicNodeConfig(String name) {
-    return NodeConfigDefinitions.isDynamic(name) || isOnlyIgnored(name);
+    return NodeConfigDefinitions.definition(name) != null
+        ? NodeConfigDefinitions.isDynamic(name)
+        : UnsupportedNodeConfigs.find(name)
+            .filter(entry -> entry.treatment() == Treatment.IGNORED)
+            .isPresent();
   }
 
-  private static boolean isOnlyIgnored(String name) {
-    return NodeConfigDefinitions.definition(name) == null
-        && IgnoredNodeConfigs.reason(name).isPresent();
+  /** Returns whether a node would admit or allow more if this setting were not applied. */
+  public static boolean isProtection(String name) {
+    return PROTECTIONS.contains(name);
   }
 
-  /** The definition of a key for this kind of resource, or null where there is none. */
+  /**
+   * The definition of a key for this kind of resource, or null where there is none. An unknown node
+   * setting is defined as a password, so that its value is hidden.
+   */
   public static @Nullable ConfigKey definition(ConfigResource.Type type, String name) {
     return switch (type) {
       case TOPIC -> topic().configKeys().get(name);
       case BROKER -> {
         ConfigKey key = NodeConfigDefinitions.definition(name);
-        yield key != null ? key : IgnoredNodeConfigs.definition(name).orElse(null);
+        yield key != null ? key : UnsupportedNodeConfigs.definition(name);
       }
       case GROUP -> group().configKeys().get(name);
       case BROKER_LOGGER, CLIENT_METRICS, UNKNOWN -> null;
@@ -118,17 +142,72 @@ public final class ConfigDefinitions {
     new TreeMap<>(settings)
         .forEach((name, value) -> {
           ConfigKey key = NodeConfigDefinitions.definition(name);
-          Optional<String> reason =
-              IgnoredNodeConfigs.reason(name)
-                  .filter(_ -> key == null || node().configKeys().containsKey(name));
-          reason.ifPresent(why -> ignored.computeIfAbsent(why, _ -> new ArrayList<>()).add(name));
+          Optional<UnsupportedNodeConfigs.Entry> unsupported = UnsupportedNodeConfigs.find(name);
           if (key != null) {
             validateOne("node", key, name, value);
-          } else if (reason.isEmpty()) {
+          }
+          if (unsupported.isPresent()) {
+            checkAccepted(name, value, unsupported.get());
+            if (unsupported.get().treatment() == Treatment.IGNORED) {
+              ignored.computeIfAbsent(unsupported.get().reason(), _ -> new ArrayList<>()).add(name);
+            }
+          } else if (key == null) {
+            checkUnknown(name, value, settings);
             unknown.add(name);
           }
         });
     return new WithoutEffect(ignored, unknown);
+  }
+
+  /** The message omits the value, which may be a secret. */
+  private static void checkAccepted(String name, String value, UnsupportedNodeConfigs.Entry entry) {
+    if (!entry.accepts(value)) {
+      throw new ConfigException(
+          "%s cannot be enforced, because %s. Remove the setting%s"
+              .formatted(
+                  name,
+                  entry.reason(),
+                  entry.harmless().isEmpty()
+                      ? ""
+                      : ", or set it to " + entry.harmless().getFirst()));
+    }
+  }
+
+  /**
+   * Unknown names are accepted, as in Kafka, because plugins have settings of their own. The
+   * exceptions are restrictions that were evidently intended and would not apply.
+   */
+  private static void checkUnknown(String name, String value, Map<String, String> settings) {
+    String unprefixed = ListenerSetting.unprefixed(name);
+    ConfigKey global = node().configKeys().get(unprefixed);
+    String meant =
+        global != null
+            ? unprefixed
+            : Spelling.nearest(unprefixed, PROTECTIONS, MISSPELLED_LETTERS_MAX).orElse(null);
+    boolean isTuning = unprefixed.matches("socket\\.(send|receive|listen)\\..*");
+    if (meant == null || isTuning || value.isBlank() || isDefault(meant, value)) {
+      return;
+    }
+    if (global != null && !value.equals(settings.get(unprefixed))) {
+      throw new ConfigException(
+          "%s cannot be enforced for a single listener. Remove it, or set %s for the whole node"
+              .formatted(name, unprefixed));
+    }
+    String corrected = name.substring(0, name.length() - unprefixed.length()) + meant;
+    if (global == null && !settings.containsKey(corrected)) {
+      throw new ConfigException(
+          "%s is unknown, so it would protect nothing. Rename it to %s, or remove it"
+              .formatted(name, corrected));
+    }
+  }
+
+  private static boolean isDefault(String name, String value) {
+    return value
+        .strip()
+        .equalsIgnoreCase(
+            name.equals("ssl.client.auth")
+                ? "none"
+                : String.valueOf(node().defaultValues().get(name)));
   }
 
   /**
@@ -138,10 +217,16 @@ public final class ConfigDefinitions {
    */
   public static void validateNode(Map<String, String> overrides) {
     overrides.forEach((name, value) -> {
-      if (isOnlyIgnored(name)) {
-        return;
+      ConfigKey key = NodeConfigDefinitions.definition(name);
+      Optional<UnsupportedNodeConfigs.Entry> unsupported = UnsupportedNodeConfigs.find(name);
+      if (key == null && unsupported.isPresent()) {
+        checkAccepted(name, value, unsupported.get());
+      } else if (key == null && node().configKeys().containsKey(ListenerSetting.unprefixed(name))) {
+        throw new ConfigException(
+            name + " cannot be enforced for a single listener. Set it for the whole node");
+      } else {
+        validateOne("node", key, name, value);
       }
-      validateOne("node", NodeConfigDefinitions.definition(name), name, value);
       if (!isDynamicNodeConfig(name)) {
         throw new ConfigException(
             "Cannot update "

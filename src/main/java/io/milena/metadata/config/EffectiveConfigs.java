@@ -344,7 +344,7 @@ public final class EffectiveConfigs {
         .toList();
   }
 
-  /** Also those of one listener, and of Kafka's that mean nothing here, where they are set. */
+  /** Also those of one listener, and unsupported or unknown ones, where they are set. */
   private static List<ConfigKey> visibleOfNode(Set<String> set) {
     Map<String, ConfigKey> known = ConfigDefinitions.node().configKeys();
     Stream<ConfigKey> others =

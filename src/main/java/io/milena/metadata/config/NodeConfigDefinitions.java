@@ -3,9 +3,8 @@ package io.milena.metadata.config;
 import java.util.HashSet;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigDef.ConfigKey;
@@ -19,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The node (Kafka: broker) configurations that mean something here. They stand in the table {@code
- * node-configs.txt}; those that mean nothing are {@link IgnoredNodeConfigs}.
+ * node-configs.txt}; the others are {@link UnsupportedNodeConfigs}.
  */
 final class NodeConfigDefinitions {
 
@@ -41,30 +40,27 @@ final class NodeConfigDefinitions {
   /** Those that may change for one listener. */
   private static final Set<String> DYNAMIC_OF_LISTENER = new HashSet<>();
 
-  private static final Pattern OF_LISTENER =
-      Pattern.compile(
-          "listener\\.name\\.[^.]+\\.(?:(?:plain|scram-sha-256|scram-sha-512|oauthbearer)\\.)?"
-              + "((?:ssl|sasl)\\..+|connections\\.max\\.reauth\\.ms|connection\\.failed\\..+)");
-
   static final ConfigDef DEFINITIONS = read();
 
   private NodeConfigDefinitions() {}
 
   /** Whether AlterConfigs may change it; the others come from the configuration file only. */
   static boolean isDynamic(String name) {
-    Matcher ofListener = OF_LISTENER.matcher(name);
-    return ofListener.matches()
-        ? DYNAMIC_OF_LISTENER.contains(ofListener.group(1))
-        : DYNAMIC.contains(name);
+    return ListenerSetting.parse(name)
+        .map(setting -> DYNAMIC_OF_LISTENER.contains(setting.name()))
+        .orElseGet(() -> DYNAMIC.contains(name));
   }
 
   /** A definition by its name, or by the one that it has for a single listener; null for none. */
   static @Nullable ConfigKey definition(String name) {
-    Matcher ofListener = OF_LISTENER.matcher(name);
-    if (!ofListener.matches()) {
+    Optional<ListenerSetting> ofListener = ListenerSetting.parse(name);
+    if (ofListener.isEmpty()) {
       return DEFINITIONS.configKeys().get(name);
     }
-    ConfigKey ofAll = DEFINITIONS.configKeys().get(ofListener.group(1));
+    ConfigKey ofAll =
+        ofListener.get().isPerListener()
+            ? DEFINITIONS.configKeys().get(ofListener.get().name())
+            : null;
     return ofAll == null
         ? null
         : new ConfigDef()
