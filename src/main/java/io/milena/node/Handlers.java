@@ -10,6 +10,7 @@ import io.milena.node.settings.NodeConfig;
 import io.milena.wire.handler.ApiHandler;
 import io.milena.wire.handler.LeaderLookup;
 import io.milena.wire.handler.NodeIdentity;
+import io.milena.wire.handler.Policies;
 import io.milena.wire.handler.PrivateApi;
 import io.milena.wire.handler.configs.AlterConfigsHandler;
 import io.milena.wire.handler.configs.ConfigCheck;
@@ -96,6 +97,7 @@ final class Handlers {
       Services services,
       TokenHandlers.Settings tokens,
       ConfigCheck configCheck,
+      Policies policies,
       Clock clock) {
     MetadataService metadata = services.metadata();
     LeaderLookup lookup = services.lookup();
@@ -125,8 +127,9 @@ final class Handlers {
     handlers.addAll(QuotaHandlers.all(metadata));
     handlers.addAll(TokenHandlers.all(metadata, tokens, clock));
     handlers.add(
-        new MetadataHandler(metadata, identity, new TopicAutoCreation(metadata, identity)));
-    handlers.add(new CreateTopicsHandler(metadata, identity));
+        new MetadataHandler(
+            metadata, identity, new TopicAutoCreation(policies.forAutoCreation(), identity)));
+    handlers.add(new CreateTopicsHandler(policies.forRequests(), identity));
     handlers.add(new DeleteTopicsHandler(metadata));
     handlers.add(new CreatePartitionsHandler(metadata));
     handlers.add(new ElectLeadersHandler(metadata));
@@ -138,8 +141,8 @@ final class Handlers {
     handlers.addAll(ChangeVoterHandlers.all(metadata));
     handlers.add(new DescribeConfigsHandler(metadata, identity, NodeLogging::levels));
     handlers.add(new ListConfigResourcesHandler(metadata));
-    handlers.add(new AlterConfigsHandler(metadata, configCheck));
-    handlers.add(new IncrementalAlterConfigsHandler(metadata, configCheck));
+    handlers.add(new AlterConfigsHandler(policies.forRequests(), configCheck));
+    handlers.add(new IncrementalAlterConfigsHandler(policies.forRequests(), configCheck));
     handlers.add(new DescribeClusterHandler(metadata, identity));
     handlers.add(new DescribeTopicPartitionsHandler(metadata, identity));
     handlers.add(new DescribeLogDirsHandler(services.replicas(), services.directories()));

@@ -9,6 +9,7 @@ import io.milena.node.settings.NodeConfig;
 import io.milena.node.settings.SaslSettings;
 import io.milena.node.settings.StartupException;
 import io.milena.node.settings.WireSettings;
+import io.milena.security.ServerPlugins;
 import io.milena.wire.Guard;
 import io.milena.wire.KafkaServer;
 import io.milena.wire.ListenAddress;
@@ -47,11 +48,11 @@ record KafkaListeners(ListenerSettings settings, KafkaServer server) {
       List<PrivateApi> ofNodes,
       Guard guard,
       Credentials credentials,
+      ServerPlugins plugins,
       Clock clock) {
     List<ListenAddress> addresses =
         config.listeners().all().stream()
-            .map(each ->
-                config.security().address(each, SaslSettings.logins(config, each, credentials)))
+            .map(each -> SaslSettings.address(config, each, credentials, plugins))
             .toList();
     try {
       KafkaServer server =

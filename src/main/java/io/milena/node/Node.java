@@ -18,6 +18,7 @@ import io.milena.node.settings.ListenerSettings;
 import io.milena.node.settings.NodeConfig;
 import io.milena.node.settings.StartupException;
 import io.milena.replication.actor.LocalReplicas;
+import io.milena.security.ServerPlugins;
 import io.milena.wire.KafkaServer;
 import io.milena.wire.handler.ApiHandler;
 import io.milena.wire.peer.PeerCalls;
@@ -82,6 +83,7 @@ public final class Node {
       NodeImage.ClusterAddress clusterAddress,
       HttpListener http,
       NodeThreads threads,
+      ServerPlugins plugins,
       CompletionStage<String> givenUp,
       CompletionStage<String> disksFailed) {}
 
@@ -285,6 +287,7 @@ public final class Node {
     life.replicas().close((closed, of) -> LOG.debug("closed {} of {} logs", closed, of));
     life.system().terminate();
     await(life.system().getWhenTerminated(), "stopping actors");
+    life.plugins().close();
     life.threads().shutdown();
   }
 
@@ -320,6 +323,7 @@ public final class Node {
     life.replicas().close((closed, of) -> LOG.debug("closed {} of {} logs", closed, of));
     life.system().terminate();
     await(life.system().getWhenTerminated(), "stopping actors");
+    life.plugins().close();
     life.threads().shutdown();
   }
 

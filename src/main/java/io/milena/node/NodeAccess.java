@@ -6,12 +6,15 @@ import io.milena.metadata.command.MetadataService;
 import io.milena.node.certificates.NodeCertificates;
 import io.milena.node.certificates.Securing;
 import io.milena.node.settings.AuthorizerSettings;
+import io.milena.node.settings.KafkaListener;
+import io.milena.node.settings.ListenerSettings;
 import io.milena.node.settings.NodeConfig;
 import io.milena.node.settings.NodeSettings;
 import io.milena.quota.QuotaManager;
 import io.milena.security.AclAuthorizer;
 import io.milena.security.Authorizer;
 import io.milena.security.ClusterSecret;
+import io.milena.security.PluginAuthorizer;
 import io.milena.wire.Guard;
 import io.milena.wire.handler.PrivateApi;
 import io.milena.wire.handler.nodes.ClusterInfoApi;
@@ -22,8 +25,8 @@ import io.milena.wire.login.Credentials;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.Executor;
+import org.apache.kafka.common.Endpoint;
 
 /**
  * Who gets into a node, and what they may do there: the same at its Kafka listeners and by HTTP.
@@ -46,6 +49,7 @@ record NodeAccess(Guard guard, Credentials credentials, TokenHandlers.Settings t
   static NodeAccess of(
       NodeConfig config,
       Map<String, String> values,
+      Authorizer authorizer,
       ClusterSecret secret,
       MetadataService metadata,
       Clock clock) {
@@ -58,16 +62,29 @@ record NodeAccess(Guard guard, Credentials credentials, TokenHandlers.Settings t
                 : "");
     QuotaManager quotas = NodeSettings.quotas(values);
     metadata.subscribe(quotas);
-    Optional<AclAuthorizer> acls = AuthorizerSettings.authorizer(values, clock);
-    acls.ifPresent(metadata::subscribe);
+    if (authorizer instanceof AclAuthorizer acls) {
+      metadata.subscribe(acls);
+    }
     return new NodeAccess(
-        new Guard(
-            acls.isPresent() ? acls.get() : Authorizer.NONE,
-            secret,
-            config.security().ofNodes(),
-            quotas),
+        new Guard(authorizer, secret, config.security().ofNodes(), quotas),
         new ClusterCredentials(metadata, tokens.secret(), clock),
         tokens);
+  }
+
+  /** Starts a custom authorizer, and waits until it is ready. */
+  void startAuthorizer(String clusterId, int nodeId, ListenerSettings listeners) {
+    if (guard.authorizer() instanceof PluginAuthorizer plugin) {
+      plugin.start(
+          clusterId,
+          nodeId,
+          listeners.all().stream().map(NodeAccess::endpoint).toList(),
+          endpoint(listeners.betweenNodes()));
+    }
+  }
+
+  private static Endpoint endpoint(KafkaListener listener) {
+    return new Endpoint(
+        listener.name(), listener.protocol(), listener.bind().host(), listener.bind().port());
   }
 
   /**

@@ -50,6 +50,7 @@ import io.milena.node.joining.LostContact;
 import io.milena.node.joining.NodeIdTakenException;
 import io.milena.node.joining.Registration;
 import io.milena.node.joining.RollCall;
+import io.milena.node.settings.AuthorizerSettings;
 import io.milena.node.settings.ClusterSettings;
 import io.milena.node.settings.DynamicSettings;
 import io.milena.node.settings.GroupSettings;
@@ -67,12 +68,14 @@ import io.milena.replication.actor.InSyncProposals;
 import io.milena.replication.actor.LocalReplicas;
 import io.milena.replication.actor.LogDirectories;
 import io.milena.security.Authorizer;
+import io.milena.security.ServerPlugins;
 import io.milena.transaction.actor.ProducerIds;
 import io.milena.wire.KafkaServer;
 import io.milena.wire.PrivateClient;
 import io.milena.wire.handler.ApiHandler;
 import io.milena.wire.handler.LeaderLookup;
 import io.milena.wire.handler.NodeIdentity;
+import io.milena.wire.handler.Policies;
 import io.milena.wire.handler.PrivateApi;
 import io.milena.wire.handler.nodes.QuarantinedLogsApi;
 import io.milena.wire.handler.nodes.QuotaUsesApi;
@@ -88,6 +91,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.config.ConfigException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -116,6 +120,7 @@ final class NodeStarter {
   private final Map<String, String> fixedValues;
 
   private final NodeThreads threads;
+  private final ServerPlugins plugins;
   private final ClusterLoad clusterLoad = new ClusterLoad();
   private final SignsOfLife signsOfLife = new SignsOfLife();
   private final AtomicBoolean ready = new AtomicBoolean();
@@ -135,6 +140,7 @@ final class NodeStarter {
     this.fixedValues =
         EffectiveConfigs.effectiveNodeConfig(MetadataImage.EMPTY, identity.staticConfig());
     directories.cordon(CordonedDirs.parse(fixedValues.get(CordonedDirs.CONFIG)));
+    this.plugins = config.plugins();
     this.threads = NodeThreads.of(NodeSettings.recoveryThreads(fixedValues));
   }
 
@@ -169,7 +175,11 @@ final class NodeStarter {
     } catch (RuntimeException failure) {
       RuntimeException reason =
           disksFailed.isDone() ? new DisksFailedException(disksFailed.join(), failure) : failure;
+      if (reason instanceof ConfigException invalid) {
+        reason = StartupException.wrongConfiguration(String.valueOf(invalid.getMessage()), invalid);
+      }
       starting.end();
+      plugins.close();
       // The directory may be given to another node only once nothing here writes to it any more.
       threads.shutdownNow();
       system.terminate();
@@ -230,7 +240,10 @@ final class NodeStarter {
     watchDisks(system);
     Services services = services(system);
     MetadataService metadata = services.metadata();
-    NodeAccess access = NodeAccess.of(config, fixedValues, belonging.secret(), metadata, clock);
+    Authorizer authorizer =
+        AuthorizerSettings.create(identity.staticConfig(), config.listeners(), plugins, clock);
+    NodeAccess access =
+        NodeAccess.of(config, fixedValues, authorizer, belonging.secret(), metadata, clock);
     List<ApiHandler> apis =
         Handlers.ofClients(
             config,
@@ -240,6 +253,7 @@ final class NodeStarter {
             access.tokens(),
             new CertificateCheck(
                 config.security(), metadata, identity.staticConfig(), threads.io()),
+            new Policies(metadata, identity, plugins),
             clock);
     services.schemas().readBy(apis);
     HttpListener http = new HttpListener(config);
@@ -256,7 +270,14 @@ final class NodeStarter {
     apisOfNodes.addAll(access.apisOfNewcomers(config, metadata, clock, threads.io()));
     KafkaListeners kafka =
         KafkaListeners.bind(
-            config, fixedValues, apis, apisOfNodes, access.guard(), access.credentials(), clock);
+            config,
+            fixedValues,
+            apis,
+            apisOfNodes,
+            access.guard(),
+            access.credentials(),
+            plugins,
+            clock);
     KafkaServer server = kafka.server();
     OtherNodes others = new OtherNodes(nodeId, metadata);
     StandIns standIns = new StandIns(nodeId, metadata);
@@ -271,6 +292,7 @@ final class NodeStarter {
       metadata.subscribe(services.replicas());
       metadata.subscribe(dynamicSettings(services.replicas(), services.replication(), server));
       NodeAccess.watchCertificates(config, system, threads.io());
+      access.startAuthorizer(belonging.clusterId().toString(), nodeId, kafka.settings());
       server.accept();
       register(system, services.registration(), rollCall, kafka);
       if (config.http().port() >= 0) {
@@ -301,6 +323,7 @@ final class NodeStarter {
           clusterAddress(system),
           http,
           threads,
+          plugins,
           givenUp,
           disksFailed);
     } catch (RuntimeException failure) {
@@ -464,7 +487,8 @@ final class NodeStarter {
         apis,
         authorizer,
         new HttpQuotas(access.guard().quotas(), clock, server::countThrottle),
-        SaslSettings.ofHttp(config, !authorizer.equals(Authorizer.NONE), access.credentials()),
+        SaslSettings.ofHttp(
+            config, !authorizer.equals(Authorizer.NONE), access.credentials(), plugins),
         SaslSettings.isLoginRequired(config),
         HttpPortSettings.advertised(config),
         () -> {

@@ -11,6 +11,7 @@ import io.milena.node.settings.GroupSettings;
 import io.milena.node.settings.HttpPortSettings;
 import io.milena.node.settings.NodeConfig;
 import io.milena.node.settings.NodeSettings;
+import io.milena.node.settings.PluginSettings;
 import io.milena.node.settings.StartupException;
 import io.milena.node.settings.StaticConfig;
 import io.milena.node.settings.UnknownSettings;
@@ -52,6 +53,7 @@ final class SettingsCheck {
           .forEach(
               (reason, names) -> LOG.info("ignored: {}, as {}", String.join(", ", names), reason));
       UnknownSettings.describe(config, without.unknown()).forEach(LOG::warn);
+      PluginSettings.check(config);
     } catch (ConfigException wrong) {
       throw StartupException.wrongConfiguration(String.valueOf(wrong.getMessage()), wrong);
     }
@@ -62,7 +64,7 @@ final class SettingsCheck {
     var _ = WireSettings.of(config, values);
     var _ = GroupSettings.of(values);
     var _ = NodeSettings.cleaner(values);
-    var _ = AuthorizerSettings.authorizer(values, Clock.system());
+    var _ = AuthorizerSettings.builtIn(values, Clock.system());
     var _ = Replication.settings(config);
     var _ = HttpPortSettings.of(config);
     var _ = HttpPortSettings.advertised(config);

@@ -16,6 +16,13 @@ import org.pcollections.PSet;
 /** Decides by the cluster's ACLs, as of the newest image that this node has applied. */
 public final class AclAuthorizer implements Authorizer, MetadataListener {
 
+  /** The values of {@code authorizer.class.name} that select this authorizer: Kafka's own. */
+  public static final Set<String> CLASS_NAMES =
+      Set.of(
+          "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+          "kafka.security.authorizer.AclAuthorizer",
+          "kafka.security.auth.SimpleAclAuthorizer");
+
   private final Set<KafkaPrincipal> superUsers;
   private final boolean isAllowedWithoutRule;
   private final RefusalLog refusals;

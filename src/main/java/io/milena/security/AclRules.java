@@ -88,11 +88,12 @@ public final class AclRules {
 
   /** As {@link Authorizer#allows}, with the reason. */
   public Decision decide(
-      KafkaPrincipal principal,
+      KafkaPrincipal client,
       InetAddress host,
       AclOperation operation,
       ResourceType type,
       String name) {
+    KafkaPrincipal principal = Principals.base(client);
     if (superUsers.contains(principal)) {
       return SUPER_USER;
     }
@@ -112,7 +113,7 @@ public final class AclRules {
   public boolean allowsAny(
       KafkaPrincipal principal, InetAddress host, AclOperation operation, ResourceType type) {
     return decide(principal, host, operation, type, UNUSED).isAllowed()
-        || allowsExample(principal, principal, host, operation, type)
+        || allowsExample(Principals.base(principal), principal, host, operation, type)
         || allowsExample(EVERYBODY, principal, host, operation, type);
   }
 

@@ -2,6 +2,7 @@ package io.milena.security;
 
 import java.net.InetAddress;
 import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 
@@ -48,6 +49,36 @@ public interface Authorizer {
   /** Whether there may be a resource of this type on which the operation is allowed (KIP-679). */
   boolean allowsAny(
       KafkaPrincipal principal, InetAddress host, AclOperation operation, ResourceType type);
+
+  /** Returns an authorizer for connections to a listener. Only plugins distinguish listeners. */
+  default Authorizer forListener(String name) {
+    return this;
+  }
+
+  /** Returns an authorizer for one request. Only plugins distinguish requests. */
+  default Authorizer forRequest(RequestHeader request) {
+    return this;
+  }
+
+  /**
+   * Serializes a principal for a request that is forwarded to another node.
+   *
+   * @return no bytes if the principal's type and name are all that decisions depend on
+   */
+  default byte[] serialize(KafkaPrincipal principal) {
+    return new byte[0];
+  }
+
+  /**
+   * Restores the principal of a forwarded request.
+   *
+   * @param name a principal with its type and name only
+   * @param serialized the result of {@link #serialize} on the forwarding node
+   * @throws org.apache.kafka.common.KafkaException if the bytes cannot be deserialized
+   */
+  default KafkaPrincipal deserialize(KafkaPrincipal name, byte[] serialized) {
+    return name;
+  }
 
   /** As {@link #allows}, with the reason. */
   default Decision explain(

@@ -31,4 +31,7 @@ public sealed interface Decision {
    *     rule for the resource
    */
   record WithoutRule(boolean isAllowed) implements Decision {}
+
+  /** A custom authorizer decided, which gives no reason. */
+  record ByPlugin(boolean isAllowed, String className) implements Decision {}
 }

@@ -32,6 +32,11 @@ public record Explanation(boolean isAllowed, String reason, Optional<String> rem
       ResourceType type,
       String name) {
     return switch (decision) {
+      case Decision.ByPlugin(boolean isAllowed, String className) ->
+          new Explanation(
+              isAllowed,
+              "the authorizer %s %s it".formatted(className, isAllowed ? "allows" : "denies"),
+              Optional.empty());
       case Decision.SuperUser _ ->
           new Explanation(true, principal + " is one of super.users", Optional.empty());
       case Decision.ByRule(Acl rule) when decision.isAllowed() ->

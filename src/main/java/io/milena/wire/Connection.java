@@ -1,12 +1,14 @@
 package io.milena.wire;
 
 import io.milena.security.Authorizer;
+import io.milena.security.PrincipalPlugin;
 import io.milena.wire.handler.ApiHandler;
 import io.milena.wire.handler.ConnectionContext;
 import io.milena.wire.handler.ConnectionContext.TimerTask;
 import io.milena.wire.handler.MalformedFrameException;
 import io.milena.wire.handler.PrivateAnswer;
 import io.milena.wire.handler.PrivateApi;
+import io.milena.wire.login.ClientEndpoint;
 import io.milena.wire.login.LoginSession;
 import io.milena.wire.login.Logins;
 import io.milena.wire.transport.BufferPool;
@@ -26,6 +28,7 @@ import java.util.ArrayDeque;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.message.ProduceRequestData;
@@ -141,7 +144,7 @@ final class Connection {
     this.id = id;
     this.peer = peer;
     this.client = peer;
-    this.authorizer = loop.guard.authorizer();
+    this.authorizer = loop.guard.authorizer().forListener(listener.listenerName());
     this.listener = listener;
     this.transport = transport;
     this.key = key;
@@ -151,7 +154,7 @@ final class Connection {
       this.pool = loop.pool;
       this.frames = FrameReader.ofRequests(pool, loop.config.requestMaxBytes());
     } else {
-      this.login = logins.begin();
+      this.login = logins.begin(this::endpoint);
       this.pool = loop.poolBeforeLogin;
       this.frames = FrameReader.beforeLogin(pool, login.frameMaxBytes());
       this.loginTimeout = loop.schedule(LOGIN_MS_MAX, this::loginIsLate);
@@ -182,7 +185,7 @@ final class Connection {
           tooLate.cancel();
           if (failure == null) {
             handshaking = false;
-            if (login == null) {
+            if (login == null && listener.security().principals() == null) {
               principal = tls.principal(peer.getAddress());
             }
             updateInterest();
@@ -335,6 +338,11 @@ final class Connection {
       if (isStranger && login == null) {
         isStranger = false;
         loop.isKnown(this);
+        boolean isNodeProof =
+            sizeBytes >= Short.BYTES && frame.getShort(from) == PrivateApi.NODE_PROOF;
+        if (!isNodeProof && !buildPrincipal()) {
+          return;
+        }
       }
       String refusal =
           login == null || sizeBytes < Short.BYTES ? null : login.refusal(frame.getShort(from));
@@ -351,6 +359,10 @@ final class Connection {
       ApiHandler handler = loop.dispatcher.handler(api);
       if (handler == null) {
         throw new MalformedFrameException("the API is not served here");
+      }
+      if (!isNode && !listener.security().serves(api)) {
+        throw new MalformedFrameException(
+            "the API is not served on a controller listener: use a client listener");
       }
       loop.metrics.countRequest(api);
       if (header.apiVersion() < handler.minVersion()
@@ -378,6 +390,26 @@ final class Connection {
               : header.apiKey().name + " v" + header.apiVersion() + ": " + e.getMessage());
     } finally {
       source.bytes.clear();
+    }
+  }
+
+  private ClientEndpoint endpoint() {
+    return new ClientEndpoint(
+        peer.getAddress(),
+        transport instanceof TlsTransport tls ? Optional.of(tls.session()) : Optional.empty());
+  }
+
+  /** Applies a custom principal builder; returns false if it rejected the connection. */
+  private boolean buildPrincipal() {
+    PrincipalPlugin principals = listener.security().principals();
+    try {
+      if (principals != null) {
+        principal = principals.build(peer.getAddress(), endpoint().session());
+      }
+      return true;
+    } catch (KafkaException rejected) {
+      closeWithWarning("principal.builder.class rejected it: " + rejected.getMessage());
+      return false;
     }
   }
 
@@ -430,11 +462,20 @@ final class Connection {
     }
   }
 
-  private void servesNode(NodeProof proof) {
+  private void servesNode(NodeProof proof) throws MalformedFrameException {
     NodeProof.Client spokenFor = proof.client();
     isNode = spokenFor == null;
     throttle.exempt();
-    principal = spokenFor == null ? KafkaPrincipal.ANONYMOUS : spokenFor.principal();
+    try {
+      principal =
+          spokenFor == null
+              ? KafkaPrincipal.ANONYMOUS
+              : loop.guard.authorizer().deserialize(spokenFor.principal(), spokenFor.serialized());
+    } catch (KafkaException unreadable) {
+      throw new MalformedFrameException(
+          "principal.builder.class cannot deserialize a forwarded principal: "
+              + unreadable.getMessage());
+    }
     client = spokenFor == null ? peer : new InetSocketAddress(spokenFor.address(), peer.getPort());
     authorizer = spokenFor == null ? Authorizer.NONE : loop.guard.authorizer();
     if (login != null) {

@@ -1,5 +1,7 @@
 package io.milena.wire;
 
+import io.milena.metadata.image.security.Principals;
+import io.milena.security.Authorizer;
 import io.milena.security.ClusterSecret;
 import io.milena.wire.handler.MalformedFrameException;
 import io.milena.wire.handler.PrivateApi;
@@ -20,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  * proof                 32 bytes, see {@link ClusterSecret#proof}
  * principal             int16 length | UTF-8: TYPE:NAME; length 0 when the node speaks for itself
  * address of the client int8 length | 4 or 16 bytes
+ * custom principal      the remaining bytes, if any: see {@link Authorizer#serialize}
  * </pre>
  *
  * @param client whom the node speaks for; null for itself
@@ -29,15 +32,24 @@ record NodeProof(@Nullable Client client) {
   static final short VERSION = 0;
 
   /** Somebody whose request a node passes on. */
-  record Client(KafkaPrincipal principal, InetAddress address) {}
+  @SuppressWarnings("ArrayRecordComponent") // passed on, never compared
+  record Client(KafkaPrincipal principal, InetAddress address, byte[] serialized) {}
 
   /** A frame with it, ready to be sent. */
   ByteBuffer frame(ClusterSecret secret) {
     byte[] name =
-        client == null ? new byte[0] : client.principal.toString().getBytes(StandardCharsets.UTF_8);
+        client == null
+            ? new byte[0]
+            : Principals.base(client.principal).toString().getBytes(StandardCharsets.UTF_8);
     byte[] address = client == null ? new byte[0] : client.address.getAddress();
+    byte[] custom = client == null ? new byte[0] : client.serialized;
     int bodyBytes =
-        ClusterSecret.PROOF_BYTES + Short.BYTES + name.length + Byte.BYTES + address.length;
+        ClusterSecret.PROOF_BYTES
+            + Short.BYTES
+            + name.length
+            + Byte.BYTES
+            + address.length
+            + custom.length;
     return ByteBuffer.allocate(
             FrameReader.SIZE_FIELD_BYTES + PrivateRequest.HEADER_BYTES + bodyBytes)
         .putInt(PrivateRequest.HEADER_BYTES + bodyBytes)
@@ -49,6 +61,7 @@ record NodeProof(@Nullable Client client) {
         .put(name)
         .put((byte) address.length)
         .put(address)
+        .put(custom)
         .flip();
   }
 
@@ -72,12 +85,15 @@ record NodeProof(@Nullable Client client) {
       if (name.length == 0) {
         return new NodeProof(null);
       }
+      byte[] custom = new byte[body.remaining()];
+      body.get(custom);
       String principal = new String(name, StandardCharsets.UTF_8);
       int colon = principal.indexOf(':');
       return new NodeProof(
           new Client(
               new KafkaPrincipal(principal.substring(0, colon), principal.substring(colon + 1)),
-              InetAddress.getByAddress(address)));
+              InetAddress.getByAddress(address),
+              custom));
     } catch (BufferUnderflowException
         | NegativeArraySizeException
         | IndexOutOfBoundsException

@@ -101,7 +101,10 @@ public final class PrivateClient {
         : new NodeProof(
                 client == null
                     ? null
-                    : new NodeProof.Client(client.principal(), client.clientAddress().getAddress()))
+                    : new NodeProof.Client(
+                        client.principal(),
+                        client.clientAddress().getAddress(),
+                        client.authorizer().serialize(client.principal())))
             .frame(secret)
             .array();
   }

@@ -1,5 +1,6 @@
 package io.milena.wire;
 
+import io.milena.wire.login.ClientEndpoint;
 import io.milena.wire.login.Logins;
 import io.milena.wire.transport.TlsContext;
 import java.io.DataInputStream;
@@ -9,10 +10,12 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.ByteBuffer;
+import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
+import javax.net.ssl.SSLSocket;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -118,7 +121,14 @@ public final class PrivateServer implements AutoCloseable {
       DataInputStream in = new DataInputStream(socket.getInputStream());
       Logins logins = security.logins();
       if (logins != null) {
-        logins.await(in, socket.getOutputStream());
+        logins.await(
+            new ClientEndpoint(
+                accepted.getInetAddress(),
+                socket instanceof SSLSocket encrypted
+                    ? Optional.of(encrypted.getSession())
+                    : Optional.empty()),
+            in,
+            socket.getOutputStream());
       }
       boolean isServed =
           in.readInt() == PrivateRequest.HEADER_BYTES

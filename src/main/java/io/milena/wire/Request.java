@@ -41,7 +41,7 @@ final class Request extends InFlightRequest<ApiMessage> implements RequestContex
     this.body = body;
     this.sizeBytes = sizeBytes;
     this.principal = connection.principal;
-    this.authorizer = connection.authorizer;
+    this.authorizer = connection.authorizer.forRequest(header);
     this.readNanos = connection.loop.nowNanos();
   }
 

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * What the tests of the HTTP port ask it with. Whatever is read as text is held against the OpenAPI
  * document.
  */
-final class HttpClients implements AutoCloseable {
+public final class HttpClients implements AutoCloseable {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final ApiDocument DOCUMENT = ApiDocument.read();
@@ -33,7 +33,7 @@ final class HttpClients implements AutoCloseable {
   /**
    * @param base such as http://127.0.0.1:8080
    */
-  HttpClients(String base) {
+  public HttpClients(String base) {
     this(base, null);
   }
 
@@ -47,12 +47,12 @@ final class HttpClients implements AutoCloseable {
     this.client = (encryption == null ? builder : builder.sslContext(encryption)).build();
   }
 
-  HttpRequest.Builder request(String path) {
+  public HttpRequest.Builder request(String path) {
     return HttpRequest.newBuilder(URI.create(base + path)).timeout(TIMEOUT);
   }
 
   /** The request with a login by password. */
-  static HttpRequest.Builder as(String user, String password, HttpRequest.Builder request) {
+  public static HttpRequest.Builder as(String user, String password, HttpRequest.Builder request) {
     byte[] login = (user + ":" + password).getBytes(StandardCharsets.UTF_8);
     return request.header("Authorization", "Basic " + Base64.getEncoder().encodeToString(login));
   }
@@ -64,7 +64,7 @@ final class HttpClients implements AutoCloseable {
     return answer;
   }
 
-  HttpResponse<byte[]> bytes(HttpRequest.Builder request) throws Exception {
+  public HttpResponse<byte[]> bytes(HttpRequest.Builder request) throws Exception {
     return client.send(request.build(), HttpResponse.BodyHandlers.ofByteArray());
   }
 

@@ -8,6 +8,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.milena.common.Clock;
 import io.milena.node.TestNode;
+import io.milena.security.ServerPlugins;
 import io.milena.security.TokenProvider;
 import io.milena.wire.login.Credentials;
 import io.milena.wire.login.SaslConfig;
@@ -210,7 +211,14 @@ class HttpLoginsTest {
   void aListenerWithoutLoginsBringsNoUnsignedTokens() {
     Map<String, String> settings = Map.of("sasl.enabled.mechanisms", "OAUTHBEARER");
     assertThat(
-            SaslConfig.ofRequests("MTLS", false, settings, Credentials.NONE, Clock.system())
+            SaslConfig.ofRequests(
+                    "MTLS",
+                    false,
+                    settings,
+                    Credentials.NONE,
+                    ServerPlugins.on(""),
+                    null,
+                    Clock.system())
                 .takesTokens())
         .isFalse();
   }

@@ -5,9 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.milena.FreePorts;
+import io.milena.http.HttpClients;
+import io.milena.security.ServerPlugins;
 import io.milena.security.TokenProvider;
 import io.milena.wire.PeerSecurity;
 import io.milena.wire.PrivateClient;
+import io.milena.wire.TestCertificates;
 import io.milena.wire.handler.PrivateApi;
 import io.milena.wire.login.SaslConfig;
 import java.io.IOException;
@@ -26,6 +29,7 @@ import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.common.errors.SaslAuthenticationException;
+import org.apache.kafka.common.errors.SslAuthenticationException;
 import org.apache.kafka.common.errors.UnsupportedByAuthenticationException;
 import org.apache.kafka.common.errors.UnsupportedSaslMechanismException;
 import org.apache.kafka.common.security.oauthbearer.FileJwtRetriever;
@@ -124,6 +128,91 @@ class SaslTest {
                 + " required unsecuredLoginStringClaim_sub=\"x\";")) {
       isRefused(admin, UnsupportedSaslMechanismException.class, "enabled mechanisms are [PLAIN]");
     }
+  }
+
+  @Test
+  void plainWithJaasUsersRejectsScramUsers() throws Exception {
+    TestNode node = start("PLAIN", Map.of("milena.http", "127.0.0.1:0"));
+    node.setPassword("bob", "of-scram");
+    try (Admin admin = admin(node, "PLAIN", plain("bob", "of-scram"));
+        HttpClients http = new HttpClients(node.http())) {
+      isRefused(admin, SaslAuthenticationException.class, "Invalid username or password");
+      assertThat(
+              http.bytes(HttpClients.as("bob", "of-scram", http.request("/topics"))).statusCode())
+          .isEqualTo(401);
+      assertThat(http.bytes(HttpClients.as("ana", "secret", http.request("/topics"))).statusCode())
+          .isEqualTo(200);
+    }
+  }
+
+  @Test
+  void httpRejectsTheUsersOfADisabledMechanism() throws Exception {
+    TestNode node = start("SCRAM-SHA-512", Map.of("milena.http", "127.0.0.1:0"));
+    node.setPassword("bob", "of-scram");
+    try (HttpClients http = new HttpClients(node.http())) {
+      assertThat(http.bytes(HttpClients.as("ana", "secret", http.request("/topics"))).statusCode())
+          .isEqualTo(401);
+      assertThat(
+              http.bytes(HttpClients.as("bob", "of-scram", http.request("/topics"))).statusCode())
+          .isEqualTo(200);
+    }
+  }
+
+  @Test
+  void aNodeJoinsWithTheTokenOfItsLoginHandler() throws Exception {
+    Map<String, String> settings = new HashMap<>();
+    settings.put("sasl.mechanism.inter.broker.protocol", "OAUTHBEARER");
+    settings.put(
+        "authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer");
+    settings.put("super.users", "User:node");
+    String jaas =
+        OAuthBearerLoginModule.class.getName()
+            + " required unsecuredLoginStringClaim_sub=\"node\";";
+    settings.put(LISTENER + "oauthbearer.sasl.jaas.config", jaas);
+    settings.put("milena.cluster.join", start("OAUTHBEARER", settings).bootstrap());
+    try (Admin admin = admin(start("OAUTHBEARER", settings), "OAUTHBEARER", jaas)) {
+      Await.until(() -> admin.describeCluster().nodes().get().size() == 2, "both nodes are there");
+    }
+  }
+
+  /** KIP-684. */
+  @Test
+  void saslSslRequiresCertificatesOnlyWithTheListenerPrefix() throws Exception {
+    TestCertificates authority = new TestCertificates(directory, "authority");
+    Map<String, String> settings = new HashMap<>(authority.of("localhost"));
+    settings.putAll(authority.trusting());
+    settings.put("listeners", "OPEN://127.0.0.1:0,STRICT://127.0.0.1:0");
+    settings.put("listener.security.protocol.map", "OPEN:SASL_SSL,STRICT:SASL_SSL");
+    settings.put("inter.broker.listener.name", "STRICT");
+    settings.put("sasl.enabled.mechanisms", "PLAIN");
+    settings.put("ssl.client.auth", "required");
+    settings.put("listener.name.strict.ssl.client.auth", "required");
+    settings.put("listener.name.open.plain.sasl.jaas.config", PLAIN_USERS);
+    settings.put("listener.name.strict.plain.sasl.jaas.config", PLAIN_USERS);
+    TestNode node = TestNode.start(directory.resolve("node"), settings);
+    nodes.add(node);
+    Map<String, Object> client = new HashMap<>(authority.trusting());
+    client.put("security.protocol", "SASL_SSL");
+    client.put("ssl.endpoint.identification.algorithm", "");
+    client.put("sasl.mechanism", "PLAIN");
+    client.put("sasl.jaas.config", plain("ana", "secret"));
+    client.put("bootstrap.servers", node.bootstrap());
+    try (Admin admin = Admin.create(client)) {
+      isServed(admin);
+    }
+    client.put("bootstrap.servers", node.node().kafkaAddresses().getLast().toString());
+    try (Admin admin = Admin.create(client)) {
+      isRefused(admin, SslAuthenticationException.class, "");
+    }
+  }
+
+  @Test
+  void aCallbackHandlerWithoutAMechanismPrefixIsRejected() {
+    Map<String, String> settings =
+        Map.of("sasl.server.callback.handler.class", TestPlugins.SuffixPasswords.class.getName());
+    assertThatThrownBy(() -> start("PLAIN", settings))
+        .hasMessageContaining(
+            "rename it to " + LISTENER + "plain.sasl.server.callback.handler.class");
   }
 
   @Test
@@ -297,7 +386,8 @@ class SaslTest {
             PlainLoginModule.class.getName() + " required " + user + ";");
     URI address = URI.create("kafka://" + node.bootstrap());
     return PrivateClient.ofStranger(
-            PeerSecurity.NONE, SaslConfig.ofNewcomer("SASL_PLAINTEXT", settings))
+            PeerSecurity.NONE,
+            SaslConfig.ofNewcomer("SASL_PLAINTEXT", settings, ServerPlugins.on("")))
         .ask(
             new InetSocketAddress(address.getHost(), address.getPort()),
             PrivateApi.CLUSTER_INFO,

@@ -67,6 +67,16 @@ class AclRulesTest {
   }
 
   @Test
+  void aSubclassOfKafkaPrincipalMatchesItsAcls() {
+    Acl deny = rule(AclPermissionType.DENY, AclOperation.ALL, PatternType.LITERAL, "t");
+    KafkaPrincipal custom = new KafkaPrincipal("User", "ana") {};
+    assertThat(
+            new AclRules(List.of(deny), Set.of(), true)
+                .decide(custom, HERE, AclOperation.READ, ResourceType.TOPIC, "t"))
+        .isEqualTo(new Decision.ByRule(deny));
+  }
+
+  @Test
   void superUsersNeedNoRule() {
     Acl deny = rule(AclPermissionType.DENY, AclOperation.ALL, PatternType.LITERAL, "*");
     assertThat(

@@ -112,7 +112,8 @@ class PrivateApiTest {
   @Test
   void aRequestThatANodePassesOnHasTheRightsOfItsClient() throws Exception {
     NodeProof.Client client =
-        new NodeProof.Client(new KafkaPrincipal("User", "ana"), InetAddress.getByName("192.0.2.7"));
+        new NodeProof.Client(
+            new KafkaPrincipal("User", "ana"), InetAddress.getByName("192.0.2.7"), new byte[0]);
     BlockingQueue<String> asked = new LinkedBlockingQueue<>();
     ScriptedHandler heartbeat =
         ScriptedHandler.answering(

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.milena.Seeds;
 import io.milena.common.Clock;
+import io.milena.security.ServerPlugins;
 import io.milena.wire.handler.ConnectionContext;
 import io.milena.wire.handler.PrivateAnswer;
 import io.milena.wire.handler.PrivateApi;
@@ -109,7 +110,11 @@ class SaslListenerTest {
     server =
         WireServer.accept(
             new ListenerSecurity(
-                null, SaslConfig.logins("SASL", settings(""), Credentials.NONE, Clock.system())),
+                null,
+                SaslConfig.logins(
+                    "SASL", settings(""), Credentials.NONE, ServerPlugins.on(""), Clock.system()),
+                null,
+                false),
             PeerSecurity.NONE,
             WireServer.config(),
             Clock.system(),
@@ -266,7 +271,7 @@ class SaslListenerTest {
 
   private static PrivateClient newcomer(String jaas) {
     return PrivateClient.ofStranger(
-        PeerSecurity.NONE, SaslConfig.ofNewcomer("SASL", settings(jaas)));
+        PeerSecurity.NONE, SaslConfig.ofNewcomer("SASL", settings(jaas), ServerPlugins.on("")));
   }
 
   private static ByteBuffer ask(PrivateClient client, InetSocketAddress address)

@@ -1,13 +1,16 @@
 package io.milena.cli.acls;
 
+import io.milena.cli.CliException;
 import io.milena.cli.Connection;
 import io.milena.cli.ExitCode;
 import io.milena.cli.Failures;
 import io.milena.cli.Output;
 import io.milena.metadata.image.security.Acl;
 import io.milena.metadata.image.security.Principals;
+import io.milena.security.AclAuthorizer;
 import io.milena.security.AclRules;
 import io.milena.security.Explanation;
+import io.milena.security.PluginAuthorizer;
 import java.net.InetAddress;
 import java.util.Collection;
 import java.util.HashMap;
@@ -106,6 +109,12 @@ final class ExplainCommand implements Callable<Integer> {
             "read the settings of node " + node)
         .entries()
         .forEach(entry -> settings.put(entry.name(), entry.value()));
+    String authorizer = settings.getOrDefault(PluginAuthorizer.CONFIG, "").strip();
+    if (!AclAuthorizer.CLASS_NAMES.contains(authorizer)) {
+      throw CliException.usage(
+          "the custom authorizer %s decides, so the ACLs do not explain its decisions: use GET /acls/explain on a node's HTTP port"
+              .formatted(authorizer));
+    }
     return new AclRules(
         acls,
         AclRules.superUsers(settings.get("super.users")),

@@ -6,6 +6,7 @@ import io.milena.common.Clock;
 import io.milena.http.HttpFailure;
 import io.milena.http.transport.HttpSocket;
 import io.milena.wire.PeerLog;
+import io.milena.wire.login.ClientEndpoint;
 import io.milena.wire.login.RequestLogins;
 import io.milena.wire.login.RequestLogins.Verdict;
 import java.net.InetSocketAddress;
@@ -16,11 +17,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -113,6 +116,9 @@ public final class HttpLogins {
     private KafkaPrincipal principal = KafkaPrincipal.ANONYMOUS;
     private long knownUntilNanos;
 
+    /** The principal of requests without credentials, once there was one. */
+    private @Nullable KafkaPrincipal ofConnection;
+
     private OfConnection(HttpSocket socket) {
       this.socket = socket;
       this.peer = socket.peer();
@@ -132,7 +138,14 @@ public final class HttpLogins {
         known = NO_LOGIN;
         socket.loginLasts(Long.MAX_VALUE);
         socket.admitted();
-        return CompletableFuture.completedFuture(certified);
+        try {
+          return CompletableFuture.completedFuture(
+              users == null ? certified : withoutCredentials(users, certified));
+        } catch (KafkaException rejected) {
+          return refused(
+              Objects.requireNonNull(users),
+              "principal.builder.class rejected it: " + rejected.getMessage());
+        }
       }
       if (login.isEmpty()) {
         return CompletableFuture.failedFuture(loginFirst("nobody is served here without a name"));
@@ -164,6 +177,17 @@ public final class HttpLogins {
       }
     }
 
+    private KafkaPrincipal withoutCredentials(RequestLogins users, KafkaPrincipal certified) {
+      if (ofConnection == null) {
+        ofConnection = users.withoutCredentials(endpoint(), certified);
+      }
+      return ofConnection;
+    }
+
+    private ClientEndpoint endpoint() {
+      return new ClientEndpoint(peer.getAddress(), socket.session());
+    }
+
     private CompletableFuture<Verdict> check(RequestLogins users, String login) {
       if (login.regionMatches(true, 0, BASIC, 0, BASIC.length())) {
         warnOfPasswords();
@@ -171,11 +195,13 @@ public final class HttpLogins {
         int colon = pair.indexOf(':');
         if (colon > 0) {
           return users
-              .byPassword(pair.substring(0, colon), pair.substring(colon + 1))
+              .byPassword(endpoint(), pair.substring(0, colon), pair.substring(colon + 1))
               .toCompletableFuture();
         }
       } else if (users.takesTokens() && login.regionMatches(true, 0, BEARER, 0, BEARER.length())) {
-        return users.byToken(login.substring(BEARER.length()).trim()).toCompletableFuture();
+        return users
+            .byToken(endpoint(), login.substring(BEARER.length()).trim())
+            .toCompletableFuture();
       }
       return CompletableFuture.completedFuture(
           new Verdict(

@@ -23,6 +23,7 @@ import io.milena.http.schema.RecordDecoder;
 import io.milena.http.stream.Feed;
 import io.milena.http.stream.Feeds;
 import io.milena.metadata.image.TopicImage;
+import io.milena.metadata.image.security.Principals;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
@@ -167,7 +168,7 @@ public final class ConsumersV2 {
   /** Nobody else finds a client's instances. */
   private record Key(KafkaPrincipal owner, String group, String name) {
     static Key of(Exchange exchange, String name) {
-      return new Key(exchange.client().principal(), exchange.path("group"), name);
+      return new Key(Principals.base(exchange.client().principal()), exchange.path("group"), name);
     }
   }
 

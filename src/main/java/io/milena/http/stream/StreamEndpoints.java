@@ -25,6 +25,7 @@ import io.milena.http.group.GroupMembers;
 import io.milena.http.schema.RecordDecoder;
 import io.milena.http.transport.HttpSocket;
 import io.milena.http.view.RecordJson;
+import io.milena.security.PluginAuthorizer;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -52,7 +53,8 @@ public final class StreamEndpoints {
         new StreamContext(
             node,
             feeds,
-            new TopicWatch(node.metadata(), executor),
+            new TopicWatch(
+                node.metadata(), node.authorizer() instanceof PluginAuthorizer, executor),
             members,
             new AtomicInteger(),
             new LongAdder());

@@ -5,25 +5,49 @@ import io.milena.metadata.image.MetadataDelta;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.security.Acl;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.pcollections.HashTreePSet;
 import org.pcollections.PSet;
 
 /** Tells streams that topics were created, deleted or extended, or who may read them. */
 final class TopicWatch implements MetadataService.MetadataListener {
 
+  private static final long PERMISSION_POLL_S = 10;
+
   private final Set<Runnable> wakers = ConcurrentHashMap.newKeySet();
   private final Executor executor;
+  private final boolean pollsPermissions;
+  private final AtomicBoolean isPollScheduled = new AtomicBoolean();
   private PSet<Acl> acls = HashTreePSet.empty();
 
-  TopicWatch(MetadataService metadata, Executor executor) {
+  /**
+   * @param pollsPermissions whether permissions can change without a metadata change, as those of a
+   *     custom authorizer do
+   */
+  TopicWatch(MetadataService metadata, boolean pollsPermissions, Executor executor) {
+    this.pollsPermissions = pollsPermissions;
     this.executor = executor;
     metadata.subscribe(this);
   }
 
   void add(Runnable waker) {
     wakers.add(waker);
+    schedulePoll();
+  }
+
+  private void schedulePoll() {
+    if (pollsPermissions && !wakers.isEmpty() && isPollScheduled.compareAndSet(false, true)) {
+      CompletableFuture.delayedExecutor(PERMISSION_POLL_S, TimeUnit.SECONDS, executor)
+          .execute(() -> {
+            isPollScheduled.set(false);
+            schedulePoll();
+            wakers.forEach(Runnable::run);
+          });
+    }
   }
 
   void remove(Runnable waker) {

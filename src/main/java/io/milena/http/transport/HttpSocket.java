@@ -21,9 +21,11 @@ import java.nio.channels.SelectionKey;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import javax.net.ssl.SSLSession;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.jspecify.annotations.Nullable;
@@ -92,6 +94,8 @@ public final class HttpSocket {
 
   private final @Nullable TlsTransport tls;
   private KafkaPrincipal principal = KafkaPrincipal.ANONYMOUS;
+
+  private volatile @Nullable SSLSession session;
 
   /** When it was accepted, until it is {@link #admitted}. */
   private volatile long strangerSince;
@@ -174,6 +178,7 @@ public final class HttpSocket {
       }
       headComplete();
       principal = tls.principal(peer.getAddress());
+      session = tls.session();
       return true;
     } catch (IOException failure) {
       refuse(log, failure);
@@ -181,6 +186,11 @@ public final class HttpSocket {
       refuse(log, new IOException("ssl.principal.mapping.rules do not name it", unnamed));
     }
     return false;
+  }
+
+  /** Returns the TLS session, or empty without TLS. */
+  public Optional<SSLSession> session() {
+    return Optional.ofNullable(session);
   }
 
   private void refuse(PeerLog log, IOException failure) {

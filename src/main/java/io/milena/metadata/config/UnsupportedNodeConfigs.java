@@ -29,7 +29,7 @@ final class UnsupportedNodeConfigs {
   /**
    * One entry of the table.
    *
-   * @param pattern a name, in which {@code *} stands for any text
+   * @param pattern a name, in which {@code *} matches any text
    * @param reason a clause that explains the treatment
    * @param harmless the values of a rejected setting that are accepted, besides the empty one
    */

@@ -8,6 +8,7 @@ import io.milena.node.settings.NodeConfig;
 import io.milena.node.settings.SaslSettings;
 import io.milena.node.settings.StartupException;
 import io.milena.security.ClusterSecret;
+import io.milena.security.ServerPlugins;
 import io.milena.wire.ListenAddress;
 import io.milena.wire.PrivateClient;
 import io.milena.wire.PrivateServer;
@@ -173,19 +174,20 @@ final class ClusterSearch {
   }
 
   /** What answers others at each listener, as any of them may be a name to join. */
-  private record Listening(List<PrivateServer> servers) implements AutoCloseable {
+  private record Listening(List<PrivateServer> servers, ServerPlugins plugins)
+      implements AutoCloseable {
     @Override
     public void close() {
       servers.forEach(PrivateServer::close);
+      plugins.close();
     }
   }
 
   private Listening listen() {
     Credentials credentials = FirstUsers.credentials(config);
-    Listening listening = new Listening(new ArrayList<>());
+    Listening listening = new Listening(new ArrayList<>(), config.plugins());
     for (KafkaListener own : config.listeners().all()) {
-      ListenAddress address =
-          config.security().address(own, SaslSettings.logins(config, own, credentials));
+      ListenAddress address = SaslSettings.address(config, own, credentials, listening.plugins());
       try {
         listening
             .servers()

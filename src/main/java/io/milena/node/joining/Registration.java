@@ -25,6 +25,8 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
+import org.apache.kafka.common.config.ConfigException;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
@@ -122,6 +124,28 @@ public final class Registration {
     nodeEpoch = reply.nodeEpoch();
     warnOfIgnored(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG, metadata.image());
     warnOfIgnored("default.replication.factor", metadata.image());
+    warnOfUnenforced(EffectiveConfigs.nodeDefault());
+    warnOfUnenforced(
+        new ConfigResource(ConfigResource.Type.BROKER, Integer.toString(self.nodeId())));
+  }
+
+  /**
+   * Earlier releases stored dynamic settings that they did not enforce, and that are rejected now.
+   */
+  private void warnOfUnenforced(ConfigResource resource) {
+    metadata
+        .image()
+        .overrides(resource)
+        .forEach((name, value) -> {
+          try {
+            ConfigDefinitions.validateNode(Map.of(name, value));
+          } catch (ConfigException invalid) {
+            LOG.warn(
+                "The dynamic setting {} is not enforced; delete it with kafka-configs. {}",
+                name,
+                invalid.getMessage());
+          }
+        });
   }
 
   /**

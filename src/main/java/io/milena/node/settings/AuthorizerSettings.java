@@ -3,48 +3,64 @@ package io.milena.node.settings;
 import io.milena.common.Clock;
 import io.milena.security.AclAuthorizer;
 import io.milena.security.AclRules;
+import io.milena.security.Authorizer;
+import io.milena.security.PluginAuthorizer;
+import io.milena.security.ServerPlugins;
 import io.milena.security.TokenSecret;
 import io.milena.wire.handler.security.TokenHandlers;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 
 /** Who may do what, from the node's effective configuration. */
 public final class AuthorizerSettings {
 
-  /** Kafka's own authorizers, which all decide alike. */
-  private static final Set<String> CLASSES =
-      Set.of(
-          "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
-          "kafka.security.authorizer.AclAuthorizer",
-          "kafka.security.auth.SimpleAclAuthorizer");
-
   private AuthorizerSettings() {}
 
   /**
-   * The authorizer; empty where there is none.
+   * Returns the built-in authorizer, or empty if there is none or a custom one.
    *
-   * @throws StartupException for a class that is not Kafka's, or a super user that is no principal
+   * @throws StartupException for a super user that is not a principal
    */
-  public static Optional<AclAuthorizer> authorizer(Map<String, String> values, Clock clock) {
-    String name = values.getOrDefault("authorizer.class.name", "").trim();
-    if (name.isEmpty()) {
-      return Optional.empty();
+  public static Optional<AclAuthorizer> builtIn(Map<String, String> values, Clock clock) {
+    return AclAuthorizer.CLASS_NAMES.contains(
+            values.getOrDefault(PluginAuthorizer.CONFIG, "").strip())
+        ? Optional.of(
+            new AclAuthorizer(
+                superUsers(values.getOrDefault("super.users", "")),
+                Boolean.parseBoolean(
+                    values.getOrDefault("allow.everyone.if.no.acl.found", "").strip()),
+                clock))
+        : Optional.empty();
+  }
+
+  /**
+   * Creates the configured authorizer.
+   *
+   * @param staticConfig of the node, with its ID
+   * @throws org.apache.kafka.common.config.ConfigException if a custom one cannot be used
+   */
+  public static Authorizer create(
+      Map<String, String> staticConfig,
+      ListenerSettings listeners,
+      ServerPlugins plugins,
+      Clock clock) {
+    if (staticConfig.getOrDefault(PluginAuthorizer.CONFIG, "").isBlank()) {
+      return Authorizer.NONE;
     }
-    if (!CLASSES.contains(name)) {
-      throw StartupException.wrongConfiguration(
-          "authorizer.class.name is "
-              + name
-              + ", which a node cannot run: org.apache.kafka.metadata.authorizer.StandardAuthorizer"
-              + " decides by ACLs");
-    }
-    return Optional.of(
-        new AclAuthorizer(
-            superUsers(values.getOrDefault("super.users", "")),
-            Boolean.parseBoolean(values.get("allow.everyone.if.no.acl.found")),
-            clock));
+    Optional<AclAuthorizer> builtIn = builtIn(staticConfig, clock);
+    return builtIn.isPresent()
+        ? builtIn.get()
+        : PluginAuthorizer.create(
+            staticConfig,
+            listeners.all().stream()
+                .collect(Collectors.toMap(KafkaListener::name, KafkaListener::protocol)),
+            listeners.ofClients().name(),
+            plugins,
+            clock);
   }
 
   private static Set<KafkaPrincipal> superUsers(String setting) {

@@ -11,6 +11,7 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The Kafka listeners of a node, by Kafka's settings and rules: {@code listeners}, {@code
@@ -76,6 +77,9 @@ public record ListenerSettings(
                 name, protocol(name, protocols), bind, Optional.ofNullable(advertised.get(name)))));
     KafkaListener betweenNodes = betweenNodes(kafka, all);
     if (!ControllerQuorum.names(kafka).isEmpty()) {
+      controllers
+          .keySet()
+          .forEach(name -> checkNotWeakened(name, protocols.get(name), betweenNodes));
       controllers.forEach((name, bind) ->
           all.add(new KafkaListener(name, betweenNodes.protocol(), bind, Optional.empty())));
     }
@@ -83,6 +87,20 @@ public record ListenerSettings(
         all,
         betweenNodes,
         kafka.containsKey(BETWEEN_NODES) || kafka.containsKey(PROTOCOL_BETWEEN_NODES));
+  }
+
+  /** A controller listener uses the protocol of the inter-broker listener, not its own. */
+  private static void checkNotWeakened(
+      String name, @Nullable SecurityProtocol configured, KafkaListener betweenNodes) {
+    SecurityProtocol used = betweenNodes.protocol();
+    if (configured != null
+        && configured != used
+        && configured != SecurityProtocol.PLAINTEXT
+        && used != SecurityProtocol.SASL_SSL) {
+      throw StartupException.wrongConfiguration(
+          "controller listener %s is configured as %s, but it would use %s, the protocol of the inter-broker listener %s: give both the same protocol in %s"
+              .formatted(name, configured, used, betweenNodes.name(), PROTOCOLS));
+    }
   }
 
   /** The same with ports that are known by now, by listener. */

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.milena.metadata.image.NodeImage;
+import io.milena.security.ServerPlugins;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -105,6 +106,11 @@ public record NodeConfig(
   /** Whether clients log in over TLS and need rights, and nodes join by a token. */
   public boolean isSecured() {
     return akka.getBoolean(SecuredDefaults.SECURE);
+  }
+
+  /** Returns the node's plugin path. The caller closes the plugins that it creates there. */
+  public ServerPlugins plugins() {
+    return ServerPlugins.on(akka.getString(ServerPlugins.PATH_CONFIG));
   }
 
   /** A setting with Kafka's name, or what to use without it. */

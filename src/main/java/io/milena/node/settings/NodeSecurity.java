@@ -1,5 +1,6 @@
 package io.milena.node.settings;
 
+import io.milena.security.PrincipalPlugin;
 import io.milena.wire.ListenAddress;
 import io.milena.wire.ListenerSecurity;
 import io.milena.wire.PeerSecurity;
@@ -9,9 +10,12 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.apache.kafka.common.config.ConfigException;
+import org.apache.kafka.common.config.internals.BrokerSecurityConfigs;
+import org.apache.kafka.common.network.ListenerName;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -34,10 +38,13 @@ public final class NodeSecurity {
   private final Optional<Path> directory;
 
   private final ListenerSettings listeners;
+  private final Set<String> controllers;
   private final boolean isHttpEncrypted;
 
   /** In place of a listener's name, as in {@code listener.name.http.ssl.client.auth}. */
-  private static final String HTTP = "HTTP";
+  static final String HTTP = "HTTP";
+
+  private static final String CLIENT_AUTH = BrokerSecurityConfigs.SSL_CLIENT_AUTH_CONFIG;
 
   /** Why a listener's new certificates were refused, which is said once. */
   private final Map<String, String> refused = new HashMap<>();
@@ -49,10 +56,34 @@ public final class NodeSecurity {
       ListenerSettings listeners,
       boolean isHttpEncrypted,
       Optional<Path> directory) {
-    this.settings = settings;
     this.listeners = listeners;
+    this.controllers = ListenerSettings.controllerNames(settings);
     this.isHttpEncrypted = isHttpEncrypted;
     this.directory = directory;
+    this.settings = withClientAuthOfKafka(settings);
+    if (!this.settings.equals(settings)) {
+      LOG.warn(
+          "As in Kafka, {} applies only to SSL listeners. To request certificates on a SASL_SSL"
+              + " listener, set listener.name.NAME.{}",
+          CLIENT_AUTH,
+          CLIENT_AUTH);
+    }
+  }
+
+  /**
+   * Kafka applies {@code ssl.client.auth} to a SASL_SSL listener only with the listener's prefix
+   * (KIP-684). A node with {@code milena.secure} has no such file to be compatible with.
+   */
+  private Map<String, String> withClientAuthOfKafka(Map<String, String> given) {
+    Map<String, String> applied = new HashMap<>(given);
+    if (directory.isEmpty() && !given.getOrDefault(CLIENT_AUTH, "none").equalsIgnoreCase("none")) {
+      listeners.all().stream()
+          .filter(each -> each.protocol() == SecurityProtocol.SASL_SSL)
+          .forEach(each ->
+              applied.putIfAbsent(
+                  new ListenerName(each.name()).configPrefix() + CLIENT_AUTH, "none"));
+    }
+    return applied;
   }
 
   /**
@@ -117,13 +148,16 @@ public final class NodeSecurity {
    * Where a listener listens, with what it asks of its connections.
    *
    * @param logins has clients log in; null where they need not
+   * @param principals the custom principal builder of a listener without SASL, if any
    */
-  public ListenAddress address(KafkaListener listener, @Nullable Logins logins) {
+  ListenAddress address(
+      KafkaListener listener, @Nullable Logins logins, @Nullable PrincipalPlugin principals) {
     return new ListenAddress(
         listener.name(),
         listener.bind().host(),
         listener.bind().port(),
-        new ListenerSecurity(tls.get(listener.name()), logins));
+        new ListenerSecurity(
+            tls.get(listener.name()), logins, principals, controllers.contains(listener.name())));
   }
 
   /** What encrypts the HTTP port, where it is encrypted. */
@@ -155,7 +189,7 @@ public final class NodeSecurity {
   /** Why a listener could not take these settings over, if one could not; reads files. */
   public synchronized Optional<String> refusal(Map<String, String> proposed) {
     try {
-      tls.values().forEach(context -> context.check(proposed));
+      tls.values().forEach(context -> context.check(withClientAuthOfKafka(proposed)));
       return Optional.empty();
     } catch (ConfigException wrong) {
       return Optional.of(String.valueOf(wrong.getMessage()));
@@ -164,7 +198,7 @@ public final class NodeSecurity {
 
   /** Takes over what AlterConfigs has changed; reads files. */
   public synchronized void change(Map<String, String> newest) {
-    settings = newest;
+    settings = withClientAuthOfKafka(newest);
     renew();
   }
 

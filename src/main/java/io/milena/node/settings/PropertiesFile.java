@@ -1,5 +1,6 @@
 package io.milena.node.settings;
 
+import io.milena.security.ServerPlugins;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -61,8 +62,9 @@ final class PropertiesFile {
     if (!properties.containsKey(PROVIDERS)) {
       return properties;
     }
-    try {
-      return new AbstractConfig(new ConfigDef(), properties, false).originals();
+    try (ServerPlugins plugins =
+        ServerPlugins.on(properties.getProperty(ServerPlugins.PATH_CONFIG, ""))) {
+      return plugins.call(() -> new AbstractConfig(new ConfigDef(), properties, false).originals());
     } catch (KafkaException failure) {
       throw unreadable(file, failure);
     }

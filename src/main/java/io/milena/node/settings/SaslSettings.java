@@ -1,11 +1,14 @@
 package io.milena.node.settings;
 
 import io.milena.common.Clock;
+import io.milena.security.PrincipalPlugin;
+import io.milena.security.ServerPlugins;
+import io.milena.wire.ListenAddress;
 import io.milena.wire.login.Credentials;
-import io.milena.wire.login.Logins;
 import io.milena.wire.login.PeerLogin;
 import io.milena.wire.login.RequestLogins;
 import io.milena.wire.login.SaslConfig;
+import java.util.stream.Stream;
 import org.apache.kafka.common.config.ConfigException;
 import org.jspecify.annotations.Nullable;
 
@@ -15,35 +18,55 @@ public final class SaslSettings {
   private SaslSettings() {}
 
   /**
-   * How clients log in to a listener; null where they need not.
+   * Returns the address of a listener, with the authentication of its clients.
    *
-   * @throws StartupException for what is wrong with its settings
+   * @throws StartupException for invalid settings of the listener
    */
-  public static @Nullable Logins logins(
-      NodeConfig config, KafkaListener listener, Credentials credentials) {
+  public static ListenAddress address(
+      NodeConfig config, KafkaListener listener, Credentials credentials, ServerPlugins plugins) {
     try {
       return listener.isSasl()
-          ? SaslConfig.logins(listener.name(), config.kafka(), credentials, Clock.system())
-          : null;
+          ? config
+              .security()
+              .address(
+                  listener,
+                  SaslConfig.logins(
+                      listener.name(), config.kafka(), credentials, plugins, Clock.system()),
+                  null)
+          : config
+              .security()
+              .address(
+                  listener, null, PrincipalPlugin.of(listener.name(), config.kafka(), plugins));
     } catch (ConfigException wrong) {
       throw refusal(listener, wrong);
     }
   }
 
   /**
-   * How clients of the HTTP port log in: as those of the Kafka listener that is for clients. Null
-   * where nobody is asked who they are.
+   * Returns the authentication of HTTP clients, or null if their identity does not matter. It
+   * admits the users of the listener for clients or, if only another listener uses SASL, of that.
    *
-   * @param hasAuthorizer whether it matters who somebody is
-   * @throws StartupException for what is wrong with the listener's settings
+   * @throws StartupException for invalid settings of the listener
    */
   public static @Nullable RequestLogins ofHttp(
-      NodeConfig config, boolean hasAuthorizer, Credentials credentials) {
-    KafkaListener listener = config.listeners().ofClients();
+      NodeConfig config, boolean hasAuthorizer, Credentials credentials, ServerPlugins plugins) {
+    KafkaListener clients = config.listeners().ofClients();
+    KafkaListener listener =
+        Stream.concat(Stream.of(clients), config.listeners().all().stream())
+            .filter(KafkaListener::isSasl)
+            .findFirst()
+            .orElse(clients);
     try {
-      return hasAuthorizer || isLoginRequired(config)
+      PrincipalPlugin principals = PrincipalPlugin.of(clients.name(), config.kafka(), plugins);
+      return hasAuthorizer || principals != null || isLoginRequired(config)
           ? SaslConfig.ofRequests(
-              listener.name(), listener.isSasl(), config.kafka(), credentials, Clock.system())
+              listener.name(),
+              clients.isSasl(),
+              config.kafka(),
+              credentials,
+              plugins,
+              principals,
+              Clock.system())
           : null;
     } catch (ConfigException wrong) {
       throw refusal(listener, wrong);
@@ -67,7 +90,9 @@ public final class SaslSettings {
   public static @Nullable PeerLogin ofNewcomer(NodeConfig config) {
     KafkaListener listener = config.listeners().betweenNodes();
     try {
-      return listener.isSasl() ? SaslConfig.ofNewcomer(listener.name(), config.kafka()) : null;
+      return listener.isSasl()
+          ? SaslConfig.ofNewcomer(listener.name(), config.kafka(), config.plugins())
+          : null;
     } catch (ConfigException wrong) {
       throw refusal(listener, wrong);
     }

@@ -110,7 +110,7 @@ record Sources(Config merged, Map<String, String> kafka) {
                 .withFallback(config);
       } catch (ConfigException failure) {
         throw StartupException.wrongConfiguration(
-            "-o " + entry.getKey() + "=" + entry.getValue() + ": " + failure.getMessage(), failure);
+            "-o " + entry.getKey() + ": " + failure.getMessage(), failure);
       }
     }
     return config;

@@ -1,5 +1,6 @@
 package io.milena.wire.login;
 
+import io.milena.metadata.image.security.Principals;
 import io.milena.wire.handler.PrivateApi;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -151,7 +152,7 @@ final class Login {
 
   private SaslAuthenticateResponseData accept(Outcome.Accepted it, long nowMs, long nowNanos) {
     KafkaPrincipal former = principal;
-    if (former != null && !former.equals(it.principal())) {
+    if (former != null && !Principals.base(former).equals(Principals.base(it.principal()))) {
       String message =
           "Cannot change principals during re-authentication from %s.%s: %s.%s"
               .formatted(

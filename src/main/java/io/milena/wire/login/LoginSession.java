@@ -5,6 +5,7 @@ import io.milena.wire.handler.SaslLogin;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Supplier;
 import org.apache.kafka.common.message.SaslAuthenticateRequestData;
 import org.apache.kafka.common.message.SaslAuthenticateResponseData;
 import org.apache.kafka.common.message.SaslHandshakeRequestData;
@@ -29,10 +30,12 @@ public final class LoginSession implements SaslLogin {
   private static final int OAUTH_BYTES_MAX = 64 * 1024;
 
   private final Logins logins;
+  private final Supplier<ClientEndpoint> client;
   private final Login login;
   private @Nullable SaslExchange exchange;
 
-  LoginSession(Logins logins) {
+  LoginSession(Logins logins, Supplier<ClientEndpoint> client) {
+    this.client = client;
     this.logins = logins;
     this.login = new Login(logins.rules());
   }
@@ -108,7 +111,8 @@ public final class LoginSession implements SaslLogin {
       return CompletableFuture.completedFuture(new SaslAuthenticateResponseData());
     }
     CompletableFuture<SaslAuthenticateResponseData> answered = new CompletableFuture<>();
-    SaslExchange current = exchange != null ? exchange : logins.exchange(login.mechanism());
+    SaslExchange current =
+        exchange != null ? exchange : logins.exchange(login.mechanism(), client.get());
     exchange = current;
     try {
       logins

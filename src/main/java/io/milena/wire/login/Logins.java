@@ -1,6 +1,7 @@
 package io.milena.wire.login;
 
 import io.milena.common.Clock;
+import io.milena.security.PrincipalPlugin;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -10,12 +11,14 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.apache.kafka.common.message.ResponseHeaderData;
 import org.apache.kafka.common.message.SaslAuthenticateRequestData;
 import org.apache.kafka.common.message.SaslHandshakeRequestData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.requests.RequestHeader;
+import org.jspecify.annotations.Nullable;
 
 /** The logins to one listener. Thread-safe. */
 public final class Logins {
@@ -30,13 +33,19 @@ public final class Logins {
 
   private final LoginRules rules;
   private final Map<String, Users> users;
+  private final @Nullable PrincipalPlugin principals;
   private final Clock clock;
   private final ThreadPoolExecutor threads;
 
   /**
    * @param users by mechanism, for each that the rules name
    */
-  Logins(LoginRules rules, Map<String, Users> users, Clock clock) {
+  Logins(
+      LoginRules rules,
+      Map<String, Users> users,
+      @Nullable PrincipalPlugin principals,
+      Clock clock) {
+    this.principals = principals;
     this.rules = rules;
     this.users = Map.copyOf(users);
     this.clock = clock;
@@ -54,8 +63,8 @@ public final class Logins {
   }
 
   /** For a connection that has just been accepted. */
-  public LoginSession begin() {
-    return new LoginSession(this);
+  public LoginSession begin(Supplier<ClientEndpoint> client) {
+    return new LoginSession(this, client);
   }
 
   /**
@@ -63,7 +72,8 @@ public final class Logins {
    *
    * @throws IOException when it does not, with the reason
    */
-  public void await(DataInputStream in, OutputStream out) throws IOException {
+  public void await(ClientEndpoint client, DataInputStream in, OutputStream out)
+      throws IOException {
     Login login = new Login(rules);
     SaslExchange exchange = null;
     while (login.phase() != Login.Phase.DONE) {
@@ -86,7 +96,7 @@ public final class Logins {
         if (request instanceof SaslHandshakeRequestData wanted && header.apiVersion() > 0) {
           answer = login.handshake(wanted.mechanism(), header.apiVersion());
         } else if (request instanceof SaslAuthenticateRequestData next) {
-          exchange = exchange == null ? exchange(login.mechanism()) : exchange;
+          exchange = exchange == null ? exchange(login.mechanism(), client) : exchange;
           answer =
               login.answer(
                   exchange.evaluate(next.authBytes()), clock.wallClockMs(), clock.monotonicNanos());
@@ -120,11 +130,19 @@ public final class Logins {
     return threads;
   }
 
-  SaslExchange exchange(String mechanism) {
+  @Nullable PrincipalPlugin principals() {
+    return principals;
+  }
+
+  SaslExchange exchange(String mechanism, ClientEndpoint client) {
     Users known = users.get(mechanism);
     if (known == null) {
       throw new IllegalStateException("no users for mechanism " + mechanism);
     }
-    return new SaslExchange(mechanism, known);
+    PrincipalPlugin custom = principals;
+    return custom == null
+        ? new SaslExchange(mechanism, known)
+        : new SaslExchange(
+            mechanism, known, server -> custom.build(client.address(), client.session(), server));
   }
 }

@@ -11,7 +11,7 @@ import javax.security.auth.callback.PasswordCallback;
 import javax.security.auth.callback.UnsupportedCallbackException;
 import javax.security.sasl.Sasl;
 import javax.security.sasl.SaslClient;
-import javax.security.sasl.SaslException;
+import org.apache.kafka.common.config.SaslConfigs;
 import org.apache.kafka.common.message.SaslAuthenticateRequestData;
 import org.apache.kafka.common.message.SaslAuthenticateResponseData;
 import org.apache.kafka.common.message.SaslHandshakeRequestData;
@@ -23,6 +23,8 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.protocol.Message;
 import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.requests.RequestUtils;
+import org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule;
+import org.apache.kafka.common.security.oauthbearer.internals.OAuthBearerSaslClient;
 import org.apache.kafka.common.security.scram.ScramExtensionsCallback;
 import org.apache.kafka.common.security.scram.internals.ScramMechanism;
 import org.apache.kafka.common.security.scram.internals.ScramSaslClient;
@@ -43,6 +45,7 @@ public final class PeerLogin {
   private final @Nullable String user;
   private final @Nullable String password;
   private final String setting;
+  private final @Nullable OAuthLogin oauth;
 
   /**
    * @param mechanism PLAIN or one of SCRAM
@@ -54,6 +57,16 @@ public final class PeerLogin {
     this.user = user;
     this.password = password;
     this.setting = setting;
+    this.oauth = null;
+  }
+
+  /** Creates a login with OAUTHBEARER. */
+  PeerLogin(OAuthLogin oauth) {
+    this.mechanism = OAuthBearerLoginModule.OAUTHBEARER_MECHANISM;
+    this.user = "its OAuth token";
+    this.password = "";
+    this.setting = SaslConfigs.SASL_LOGIN_CALLBACK_HANDLER_CLASS;
+    this.oauth = oauth;
   }
 
   /** For one connection. */
@@ -77,7 +90,11 @@ public final class PeerLogin {
       this.client = client();
     }
 
-    private SaslClient client() throws SaslException {
+    private SaslClient client() throws IOException {
+      if (oauth != null) {
+        oauth.refresh();
+        return new OAuthBearerSaslClient(oauth);
+      }
       if (!ScramMechanism.isScram(mechanism)) {
         return Sasl.createSaslClient(
             new String[] {mechanism}, null, "kafka", "", Map.of(), answers());

@@ -2,6 +2,7 @@ package io.milena.wire.login;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.security.SecureRandom;
@@ -13,13 +14,14 @@ import javax.security.auth.callback.Callback;
 import javax.security.auth.callback.UnsupportedCallbackException;
 import org.apache.kafka.common.security.plain.PlainAuthenticateCallback;
 import org.apache.kafka.common.security.scram.ScramCredential;
+import org.apache.kafka.common.security.scram.ScramCredentialCallback;
 import org.apache.kafka.common.security.scram.internals.ScramFormatter;
 import org.apache.kafka.common.security.scram.internals.ScramMechanism;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The users of PLAIN: those that {@code sasl.jaas.config} names, and those of SCRAM, whose
- * passwords the cluster can check though it doesn't have them.
+ * Checks PLAIN passwords against the users of {@code sasl.jaas.config}, and against SCRAM
+ * credentials where the caller admits those users too.
  *
  * <p>Such a check takes milliseconds on purpose. So of passwords that were right an HMAC is
  * remembered, under a key that exists in this process only.
@@ -35,7 +37,7 @@ final class PlainUsers implements Users {
   private static final String HMAC = "HmacSHA256";
 
   private final Map<String, String> passwords;
-  private final Credentials credentials;
+  private final Map<ScramMechanism, Users> scramUsers;
   private final SecretKeySpec key;
   private final Map<String, Remembered> remembered =
       new LinkedHashMap<>() {
@@ -55,10 +57,11 @@ final class PlainUsers implements Users {
 
   /**
    * @param passwords by user, of {@code sasl.jaas.config}
+   * @param scramUsers the SCRAM users that are admitted too, by mechanism
    */
-  PlainUsers(Map<String, String> passwords, Credentials credentials) {
+  PlainUsers(Map<String, String> passwords, Map<ScramMechanism, Users> scramUsers) {
     this.passwords = Map.copyOf(passwords);
-    this.credentials = credentials;
+    this.scramUsers = Map.copyOf(scramUsers);
     byte[] random = new byte[32];
     new SecureRandom().nextBytes(random);
     this.key = new SecretKeySpec(random, HMAC);
@@ -66,7 +69,7 @@ final class PlainUsers implements Users {
 
   @Override
   public @Nullable String answer(@Nullable String user, Callback callback)
-      throws UnsupportedCallbackException {
+      throws IOException, UnsupportedCallbackException {
     if (!(callback instanceof PlainAuthenticateCallback claim) || user == null) {
       throw new UnsupportedCallbackException(callback);
     }
@@ -75,10 +78,16 @@ final class PlainUsers implements Users {
     if (configured != null) {
       claim.authenticated(
           MessageDigest.isEqual(configured.getBytes(UTF_8), password.getBytes(UTF_8)));
+    } else if (scramUsers.isEmpty()) {
+      return "there is no such user: add user_NAME=\"PASSWORD\" to the listener's PLAIN"
+          + " sasl.jaas.config";
     } else {
       boolean isKnown = false;
-      for (ScramMechanism mechanism : ScramMechanism.values()) {
-        ScramCredential credential = credentials.credential(mechanism.mechanismName(), user);
+      for (Map.Entry<ScramMechanism, Users> users : scramUsers.entrySet()) {
+        ScramMechanism mechanism = users.getKey();
+        ScramCredentialCallback lookup = new ScramCredentialCallback();
+        var _ = users.getValue().answer(user, lookup);
+        ScramCredential credential = lookup.scramCredential();
         if (credential != null && !claim.authenticated()) {
           isKnown = true;
           claim.authenticated(isRight(mechanism, credential, user, password));

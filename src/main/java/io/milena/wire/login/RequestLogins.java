@@ -2,6 +2,7 @@ package io.milena.wire.login;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.milena.security.PrincipalPlugin;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
@@ -59,20 +60,32 @@ public final class RequestLogins {
    * @return the verdict, on a thread for logins
    * @throws java.util.concurrent.RejectedExecutionException when too many wait for theirs
    */
-  public CompletionStage<Verdict> byPassword(String user, String password) {
-    return evaluate(PlainSaslServer.PLAIN_MECHANISM, "\0" + user + "\0" + password);
+  public CompletionStage<Verdict> byPassword(ClientEndpoint client, String user, String password) {
+    return evaluate(client, PlainSaslServer.PLAIN_MECHANISM, "\0" + user + "\0" + password);
   }
 
   /** Checks an OAuth token, as {@link #byPassword} does a password. */
-  public CompletionStage<Verdict> byToken(String token) {
+  public CompletionStage<Verdict> byToken(ClientEndpoint client, String token) {
     return evaluate(
-        OAuthBearerLoginModule.OAUTHBEARER_MECHANISM, "n,,\1auth=Bearer " + token + "\1\1");
+        client, OAuthBearerLoginModule.OAUTHBEARER_MECHANISM, "n,,\1auth=Bearer " + token + "\1\1");
   }
 
-  private CompletionStage<Verdict> evaluate(String mechanism, String message) {
+  /**
+   * Returns the principal of a request without credentials.
+   *
+   * @param certified the principal of the client's certificate, or {@code User:ANONYMOUS}
+   * @throws org.apache.kafka.common.KafkaException if a custom principal builder rejects the client
+   */
+  public KafkaPrincipal withoutCredentials(ClientEndpoint client, KafkaPrincipal certified) {
+    PrincipalPlugin principals = logins.principals();
+    return principals == null ? certified : principals.build(client.address(), client.session());
+  }
+
+  private CompletionStage<Verdict> evaluate(
+      ClientEndpoint client, String mechanism, String message) {
     return CompletableFuture.supplyAsync(
         () -> {
-          SaslExchange exchange = logins.exchange(mechanism);
+          SaslExchange exchange = logins.exchange(mechanism, client);
           Outcome outcome = exchange.evaluate(message.getBytes(UTF_8));
           if (outcome instanceof Outcome.Challenge) {
             outcome = exchange.evaluate(NOTED);

@@ -1,11 +1,15 @@
 package io.milena.wire.login;
 
 import io.milena.common.Clock;
-import java.util.ArrayList;
+import io.milena.security.PrincipalPlugin;
+import io.milena.security.ServerPlugins;
+import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 import javax.security.auth.callback.Callback;
 import javax.security.auth.login.AppConfigurationEntry;
@@ -18,13 +22,17 @@ import org.apache.kafka.common.config.types.Password;
 import org.apache.kafka.common.network.ListenerName;
 import org.apache.kafka.common.security.JaasContext;
 import org.apache.kafka.common.security.JaasUtils;
+import org.apache.kafka.common.security.auth.AuthenticateCallbackHandler;
 import org.apache.kafka.common.security.oauthbearer.BrokerJwtValidator;
+import org.apache.kafka.common.security.oauthbearer.DefaultJwtValidator;
+import org.apache.kafka.common.security.oauthbearer.JwtValidator;
 import org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule;
 import org.apache.kafka.common.security.oauthbearer.OAuthBearerValidatorCallbackHandler;
 import org.apache.kafka.common.security.oauthbearer.internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler;
 import org.apache.kafka.common.security.plain.PlainLoginModule;
 import org.apache.kafka.common.security.plain.internals.PlainSaslServer;
 import org.apache.kafka.common.security.scram.internals.ScramMechanism;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -38,6 +46,16 @@ public final class SaslConfig {
 
   private static final String FAILURE_DELAY = "connection.failed.authentication.delay.ms";
   private static final long FAILURE_DELAY_MS_DEFAULT = 100;
+  private static final String SERVER_HANDLER =
+      BrokerSecurityConfigs.SASL_SERVER_CALLBACK_HANDLER_CLASS_CONFIG;
+  private static final String PLAIN = PlainSaslServer.PLAIN_MECHANISM;
+  private static final String OAUTHBEARER = OAuthBearerLoginModule.OAUTHBEARER_MECHANISM;
+
+  /** Kafka's OAuth handlers, which {@link #bearers} replaces. */
+  private static final Set<String> OAUTH_HANDLERS =
+      Set.of(
+          OAuthBearerValidatorCallbackHandler.class.getName(),
+          OAuthBearerUnsecuredValidatorCallbackHandler.class.getName());
 
   /** Kafka's is GSSAPI, which is not here. */
   private static final String MECHANISMS_DEFAULT = "SCRAM-SHA-256,SCRAM-SHA-512";
@@ -50,10 +68,16 @@ public final class SaslConfig {
   private final ListenerName listener;
   private final Map<String, String> settings;
   private final Credentials credentials;
+  private final ServerPlugins plugins;
 
-  private SaslConfig(ListenerName listener, Map<String, String> all, Credentials credentials) {
+  private SaslConfig(
+      ListenerName listener,
+      Map<String, String> all,
+      Credentials credentials,
+      ServerPlugins plugins) {
+    this.plugins = plugins;
     this.listener = listener;
-    this.settings = withOwn(all, listener.configPrefix());
+    this.settings = ServerPlugins.withOverrides(all, listener.configPrefix());
     this.credentials = credentials;
   }
 
@@ -65,17 +89,24 @@ public final class SaslConfig {
    * @throws ConfigException for what is wrong or not there, without secrets
    */
   public static Logins logins(
-      String listener, Map<String, String> settings, Credentials credentials, Clock clock) {
-    SaslConfig config = new SaslConfig(new ListenerName(listener), settings, credentials);
-    return logins(config, config.mechanisms(), clock);
+      String listener,
+      Map<String, String> settings,
+      Credentials credentials,
+      ServerPlugins plugins,
+      Clock clock) {
+    SaslConfig config = new SaslConfig(new ListenerName(listener), settings, credentials, plugins);
+    config.checkApplicable();
+    Map<String, Users> users = new LinkedHashMap<>();
+    config.mechanisms().forEach(mechanism -> users.put(mechanism, config.users(mechanism)));
+    return logins(config, users, PrincipalPlugin.of(listener, settings, plugins), clock);
   }
 
   /**
-   * How one logs in with an HTTP request: by the passwords of a listener, and by OAuth tokens if it
-   * takes them.
+   * Returns the authentication of HTTP requests. It admits the users that a listener admits: by
+   * password those of its PLAIN and SCRAM mechanisms, and by token those of OAUTHBEARER.
    *
-   * @param isSasl whether the listener has logins itself; if not, nobody has chosen tokens without
-   *     a signature for it
+   * @param isSasl whether the listener for clients uses SASL; if not, unsigned tokens are rejected
+   * @param principals the custom principal builder of the listener for clients, if any
    * @throws ConfigException as {@link #logins} does
    */
   public static RequestLogins ofRequests(
@@ -83,28 +114,29 @@ public final class SaslConfig {
       boolean isSasl,
       Map<String, String> settings,
       Credentials credentials,
+      ServerPlugins plugins,
+      @Nullable PrincipalPlugin principals,
       Clock clock) {
-    SaslConfig config = new SaslConfig(new ListenerName(listener), settings, credentials);
-    List<String> mechanisms = new ArrayList<>(config.mechanisms());
-    mechanisms.retainAll(List.of(OAuthBearerLoginModule.OAUTHBEARER_MECHANISM));
-    mechanisms.removeIf(oauth ->
-        !isSasl
-            && withOwn(config.settings, ListenerName.saslMechanismPrefix(oauth))
-                .getOrDefault(SaslConfigs.SASL_OAUTHBEARER_JWKS_ENDPOINT_URL, "")
-                .isBlank());
-    mechanisms.add(PlainSaslServer.PLAIN_MECHANISM);
-    return new RequestLogins(logins(config, mechanisms, clock));
+    SaslConfig config = new SaslConfig(new ListenerName(listener), settings, credentials, plugins);
+    Map<String, Users> users = new LinkedHashMap<>();
+    users.put(PLAIN, config.passwordUsers());
+    if (config.mechanisms().contains(OAUTHBEARER) && (isSasl || config.verifiesTokens())) {
+      users.put(OAUTHBEARER, config.users(OAUTHBEARER));
+    }
+    return new RequestLogins(logins(config, users, principals, clock));
   }
 
-  private static Logins logins(SaslConfig config, List<String> mechanisms, Clock clock) {
-    Map<String, Users> users = new LinkedHashMap<>();
+  private static Logins logins(
+      SaslConfig config,
+      Map<String, Users> users,
+      @Nullable PrincipalPlugin principals,
+      Clock clock) {
+    List<String> mechanisms = List.copyOf(users.keySet());
     Map<String, Long> sessionMaxMs = new HashMap<>();
     for (String mechanism : mechanisms) {
-      Map<String, String> own =
-          withOwn(config.settings, ListenerName.saslMechanismPrefix(mechanism));
-      users.put(mechanism, config.users(mechanism, own));
       sessionMaxMs.put(
-          mechanism, number(own, BrokerSecurityConfigs.CONNECTIONS_MAX_REAUTH_MS_CONFIG, 0));
+          mechanism,
+          number(config.of(mechanism), BrokerSecurityConfigs.CONNECTIONS_MAX_REAUTH_MS_CONFIG, 0));
     }
     LoginRules rules =
         new LoginRules(
@@ -116,7 +148,7 @@ public final class SaslConfig {
                     config.settings,
                     BrokerSecurityConfigs.SASL_SERVER_MAX_RECEIVE_SIZE_CONFIG,
                     BrokerSecurityConfigs.DEFAULT_SASL_SERVER_MAX_RECEIVE_SIZE));
-    return new Logins(rules, users, clock);
+    return new Logins(rules, users, principals, clock);
   }
 
   /**
@@ -125,18 +157,26 @@ public final class SaslConfig {
    *
    * @throws ConfigException for a mechanism that nodes don't log in by
    */
-  public static PeerLogin ofNewcomer(String listener, Map<String, String> settings) {
-    SaslConfig config = new SaslConfig(new ListenerName(listener), settings, Credentials.NONE);
+  public static PeerLogin ofNewcomer(
+      String listener, Map<String, String> settings, ServerPlugins plugins) {
+    SaslConfig config =
+        new SaslConfig(new ListenerName(listener), settings, Credentials.NONE, plugins);
     String mechanism =
         config.settings.getOrDefault(
             BrokerSecurityConfigs.SASL_MECHANISM_INTER_BROKER_PROTOCOL_CONFIG,
             config.mechanisms().stream()
                 .filter(SaslConfig::isByPassword)
                 .findFirst()
-                .orElse(PlainSaslServer.PLAIN_MECHANISM));
+                .orElse(OAUTHBEARER));
+    if (mechanism.equals(OAUTHBEARER)) {
+      Map<String, String> own = config.of(mechanism);
+      Optional.ofNullable(own.get(SaslConfigs.SASL_OAUTHBEARER_TOKEN_ENDPOINT_URL))
+          .ifPresent(SaslConfig::allow);
+      return new PeerLogin(new OAuthLogin(own, config.jaasOfBearers(), plugins, Clock.system()));
+    }
     if (!isByPassword(mechanism)) {
       throw new ConfigException(
-          "%s is %s: nodes log in to each other by PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512"
+          "%s is %s: nodes log in to each other by PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER"
               .formatted(
                   BrokerSecurityConfigs.SASL_MECHANISM_INTER_BROKER_PROTOCOL_CONFIG, mechanism));
     }
@@ -195,20 +235,34 @@ public final class SaslConfig {
   }
 
   private String jaasName(String mechanism) {
-    return listener.configPrefix()
-        + ListenerName.saslMechanismPrefix(mechanism)
-        + SaslConfigs.SASL_JAAS_CONFIG;
+    return settingName(mechanism, SaslConfigs.SASL_JAAS_CONFIG);
   }
 
-  /** With what is set under a prefix in place of what is set without it. */
-  private static Map<String, String> withOwn(Map<String, String> all, String prefix) {
-    Map<String, String> merged = new HashMap<>(all);
-    all.forEach((name, value) -> {
-      if (name.startsWith(prefix)) {
-        merged.put(name.substring(prefix.length()), value);
-      }
-    });
-    return merged;
+  private String settingName(String mechanism, String setting) {
+    return listener.configPrefix() + ListenerName.saslMechanismPrefix(mechanism) + setting;
+  }
+
+  /** Returns the settings that apply to one mechanism of the listener. */
+  private Map<String, String> of(String mechanism) {
+    return ServerPlugins.withOverrides(settings, ListenerName.saslMechanismPrefix(mechanism));
+  }
+
+  /** Rejects settings that look like they select the clients, but would have no effect. */
+  private void checkApplicable() {
+    String unprefixed = settings.getOrDefault(SERVER_HANDLER, "").strip();
+    if (!unprefixed.isEmpty()
+        && !OAUTH_HANDLERS.contains(unprefixed)
+        && mechanisms().stream().allMatch(mechanism -> handlerClass(mechanism).isEmpty())) {
+      throw new ConfigException(
+          "%s applies only with the prefix of a listener and a mechanism: rename it to %s"
+              .formatted(SERVER_HANDLER, settingName(mechanisms().getFirst(), SERVER_HANDLER)));
+    }
+    if (!settings.containsKey(BrokerSecurityConfigs.SASL_ENABLED_MECHANISMS_CONFIG)
+        && settings.containsKey(SaslConfigs.SASL_KERBEROS_SERVICE_NAME)) {
+      throw new ConfigException(
+          "Kerberos (GSSAPI) is configured but not supported: set %s to PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER"
+              .formatted(BrokerSecurityConfigs.SASL_ENABLED_MECHANISMS_CONFIG));
+    }
   }
 
   private static long number(Map<String, String> settings, String name, long otherwise) {
@@ -216,15 +270,87 @@ public final class SaslConfig {
     return value == null ? otherwise : Long.parseLong(value.strip());
   }
 
-  private Users users(String mechanism, Map<String, String> own) {
-    if (mechanism.equals(PlainSaslServer.PLAIN_MECHANISM)) {
-      return new PlainUsers(passwords(jaas(mechanism)), credentials);
+  /** Returns the custom callback handler of a mechanism, which Kafka requires to be prefixed. */
+  private Optional<String> handlerClass(String mechanism) {
+    return Optional.ofNullable(
+            settings.get(ListenerName.saslMechanismPrefix(mechanism) + SERVER_HANDLER))
+        .map(String::strip)
+        .filter(name ->
+            !name.isEmpty() && !(mechanism.equals(OAUTHBEARER) && OAUTH_HANDLERS.contains(name)));
+  }
+
+  private Optional<String> validatorClass() {
+    return Optional.ofNullable(
+            of(OAUTHBEARER).get(SaslConfigs.SASL_OAUTHBEARER_JWT_VALIDATOR_CLASS))
+        .map(String::strip)
+        .filter(name ->
+            !name.isEmpty()
+                && !name.equals(DefaultJwtValidator.class.getName())
+                && !name.equals(BrokerJwtValidator.class.getName()));
+  }
+
+  private boolean verifiesTokens() {
+    return handlerClass(OAUTHBEARER).isPresent()
+        || validatorClass().isPresent()
+        || !of(OAUTHBEARER)
+            .getOrDefault(SaslConfigs.SASL_OAUTHBEARER_JWKS_ENDPOINT_URL, "")
+            .isBlank();
+  }
+
+  /** Returns the users of all enabled mechanisms that authenticate with a password. */
+  private Users passwordUsers() {
+    Map<ScramMechanism, Users> scram = new EnumMap<>(ScramMechanism.class);
+    mechanisms().stream()
+        .filter(ScramMechanism::isScram)
+        .forEach(
+            mechanism -> scram.put(ScramMechanism.forMechanismName(mechanism), users(mechanism)));
+    Users ofScram = new PlainUsers(Map.of(), scram);
+    if (!mechanisms().contains(PLAIN)) {
+      return scram.isEmpty()
+          ? (_, _) -> "sasl.enabled.mechanisms contains no mechanism with passwords"
+          : ofScram;
+    }
+    Users ofPlain = users(PLAIN);
+    // SCRAM comes first, because a custom PLAIN handler may reject unknown users with an exception.
+    return (user, callback) ->
+        !scram.isEmpty() && ofScram.answer(user, callback) == null
+            ? null
+            : ofPlain.answer(user, callback);
+  }
+
+  private Users plainUsers() {
+    List<AppConfigurationEntry> jaas = jaas(PLAIN);
+    Map<ScramMechanism, Users> scram = new EnumMap<>(ScramMechanism.class);
+    // Kafka admits only the users of the JAAS configuration, and does not start without one.
+    if (jaas.isEmpty()) {
+      Stream.of(ScramMechanism.values())
+          .forEach(mechanism -> scram.put(mechanism, new ScramUsers(mechanism, credentials)));
+    }
+    return new PlainUsers(passwords(jaas), scram);
+  }
+
+  private Users users(String mechanism) {
+    Optional<String> custom = handlerClass(mechanism);
+    if (custom.isPresent() && (isByPassword(mechanism) || mechanism.equals(OAUTHBEARER))) {
+      Map<String, Object> configs = plugins.securityConfigs(of(mechanism));
+      List<AppConfigurationEntry> jaas =
+          mechanism.equals(OAUTHBEARER) ? jaasOfBearers() : jaas(mechanism);
+      return new PluginUsers(
+          plugins.create(
+              settingName(mechanism, SERVER_HANDLER),
+              custom.get(),
+              AuthenticateCallbackHandler.class,
+              handler -> handler.configure(configs, mechanism, jaas)),
+          plugins);
+    }
+    if (mechanism.equals(PLAIN)) {
+      return plainUsers();
     }
     if (ScramMechanism.isScram(mechanism)) {
       return new ScramUsers(ScramMechanism.forMechanismName(mechanism), credentials);
     }
-    if (mechanism.equals(OAuthBearerLoginModule.OAUTHBEARER_MECHANISM)) {
-      return bearers(BrokerSecurityConfigs.CONFIG_DEF.parse(own));
+    if (mechanism.equals(OAUTHBEARER)) {
+      return bearers(plugins.securityConfigs(of(mechanism)));
     }
     throw new ConfigException(
         "%s has %s: choose of PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 and OAUTHBEARER (there is no Kerberos)"
@@ -271,12 +397,27 @@ public final class SaslConfig {
             .formatted(setting));
   }
 
+  private List<AppConfigurationEntry> jaasOfBearers() {
+    List<AppConfigurationEntry> given = jaas(OAUTHBEARER);
+    return given.isEmpty() ? List.of(BEARERS) : given;
+  }
+
   private Users bearers(Map<String, Object> values) {
-    String mechanism = OAuthBearerLoginModule.OAUTHBEARER_MECHANISM;
-    List<AppConfigurationEntry> given = jaas(mechanism);
-    List<AppConfigurationEntry> jaas = given.isEmpty() ? List.of(BEARERS) : given;
+    String mechanism = OAUTHBEARER;
+    List<AppConfigurationEntry> jaas = jaasOfBearers();
     Object keys = values.get(SaslConfigs.SASL_OAUTHBEARER_JWKS_ENDPOINT_URL);
+    Optional<String> custom = validatorClass();
+    if (custom.isPresent()) {
+      allow(String.valueOf(keys));
+      return new TokenUsers(
+          plugins.create(
+              SaslConfigs.SASL_OAUTHBEARER_JWT_VALIDATOR_CLASS,
+              custom.get(),
+              JwtValidator.class,
+              validator -> validator.configure(values, mechanism, jaas)));
+    }
     if (keys != null
+        || values.get(SaslConfigs.SASL_OAUTHBEARER_JWT_VALIDATOR_CLASS) == BrokerJwtValidator.class
         || values.get(BrokerSecurityConfigs.SASL_SERVER_CALLBACK_HANDLER_CLASS_CONFIG)
             == OAuthBearerValidatorCallbackHandler.class) {
       allow(String.valueOf(keys));

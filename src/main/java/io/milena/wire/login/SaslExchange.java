@@ -6,12 +6,14 @@ import java.io.IOException;
 import java.security.NoSuchAlgorithmException;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import javax.security.auth.callback.Callback;
 import javax.security.auth.callback.NameCallback;
 import javax.security.auth.callback.UnsupportedCallbackException;
 import javax.security.auth.login.AppConfigurationEntry;
 import javax.security.sasl.SaslException;
 import javax.security.sasl.SaslServer;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.SaslAuthenticationException;
 import org.apache.kafka.common.security.auth.AuthenticateCallbackHandler;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
@@ -36,6 +38,7 @@ final class SaslExchange implements AuthenticateCallbackHandler {
 
   private final Users users;
   private final SaslServer server;
+  private final Function<SaslServer, KafkaPrincipal> principals;
 
   /** Whom the client says it is. */
   private @Nullable String user;
@@ -44,8 +47,10 @@ final class SaslExchange implements AuthenticateCallbackHandler {
 
   /**
    * @param mechanism PLAIN, OAUTHBEARER, or one of SCRAM
+   * @param principals builds the principal once the server has authenticated the client
    */
-  SaslExchange(String mechanism, Users users) {
+  SaslExchange(String mechanism, Users users, Function<SaslServer, KafkaPrincipal> principals) {
+    this.principals = principals;
     this.users = users;
     this.server =
         switch (mechanism) {
@@ -53,6 +58,14 @@ final class SaslExchange implements AuthenticateCallbackHandler {
           case OAuthBearerLoginModule.OAUTHBEARER_MECHANISM -> new OAuthBearerSaslServer(this);
           default -> scram(ScramMechanism.forMechanismName(mechanism));
         };
+  }
+
+  /** Creates an exchange whose principal is the authenticated user name. */
+  SaslExchange(String mechanism, Users users) {
+    this(
+        mechanism,
+        users,
+        server -> new KafkaPrincipal(KafkaPrincipal.USER_TYPE, server.getAuthorizationID()));
   }
 
   private SaslServer scram(ScramMechanism mechanism) {
@@ -82,9 +95,19 @@ final class SaslExchange implements AuthenticateCallbackHandler {
         server instanceof ScramSaslServer
             && Boolean.parseBoolean(
                 (String) server.getNegotiatedProperty(ScramLoginModule.TOKEN_AUTH_CONFIG));
+    KafkaPrincipal principal;
+    try {
+      principal = principals.apply(server);
+    } catch (KafkaException rejected) {
+      reason = "principal.builder.class rejected it: " + rejected.getMessage();
+      throw rejected;
+    }
+    if (byToken) {
+      principal.tokenAuthenticated(true);
+    }
     return new Outcome.Accepted(
         answer,
-        new KafkaPrincipal(KafkaPrincipal.USER_TYPE, server.getAuthorizationID(), byToken),
+        principal,
         (Long) server.getNegotiatedProperty(CREDENTIAL_LIFETIME_MS_SASL_NEGOTIATED_PROPERTY_KEY));
   }
 
@@ -116,10 +139,14 @@ final class SaslExchange implements AuthenticateCallbackHandler {
     for (Callback callback : callbacks) {
       if (callback instanceof NameCallback name) {
         user = name.getDefaultName();
-      } else {
-        String wrong = users.answer(user, callback);
-        reason = wrong == null ? reason : wrong;
       }
+    }
+    try {
+      String wrong = users.answerAll(user, callbacks);
+      reason = wrong == null ? reason : wrong;
+    } catch (IOException failure) {
+      reason = failure.getMessage();
+      throw failure;
     }
   }
 

@@ -2,6 +2,7 @@ package io.milena.wire.login;
 
 import java.io.IOException;
 import javax.security.auth.callback.Callback;
+import javax.security.auth.callback.NameCallback;
 import javax.security.auth.callback.UnsupportedCallbackException;
 import org.jspecify.annotations.Nullable;
 
@@ -17,4 +18,15 @@ interface Users {
    */
   @Nullable String answer(@Nullable String user, Callback callback)
       throws IOException, UnsupportedCallbackException;
+
+  /** Handles the callbacks of one step of an exchange; returns the same as {@link #answer}. */
+  default @Nullable String answerAll(@Nullable String user, Callback... callbacks)
+      throws IOException, UnsupportedCallbackException {
+    String reason = null;
+    for (Callback callback : callbacks) {
+      String wrong = callback instanceof NameCallback ? null : answer(user, callback);
+      reason = wrong == null ? reason : wrong;
+    }
+    return reason;
+  }
 }

@@ -102,7 +102,7 @@ public final class LocalCall implements RequestContext {
 
   @Override
   public Authorizer authorizer() {
-    return client.authorizer();
+    return client.authorizer().forRequest(header);
   }
 
   @Override

@@ -22,12 +22,12 @@ import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.common.config.SslConfigs;
 import org.apache.kafka.common.config.internals.BrokerSecurityConfigs;
-import org.apache.kafka.common.network.ChannelBuilders;
 import org.apache.kafka.common.network.ConnectionMode;
 import org.apache.kafka.common.network.ListenerName;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.apache.kafka.common.security.auth.KafkaPrincipalBuilder;
 import org.apache.kafka.common.security.auth.SslAuthenticationContext;
+import org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder;
 import org.apache.kafka.common.security.ssl.DefaultSslEngineFactory;
 import org.apache.kafka.common.security.ssl.SslFactory;
 import org.apache.kafka.common.security.ssl.SslPrincipalMapper;
@@ -195,12 +195,16 @@ public final class TlsContext {
   }
 
   private Map<String, Object> parse(Map<String, String> settings) {
+    // Other settings may name plugin classes, and are no reason to read certificates again.
+    Map<String, String> ofTls = new HashMap<>(settings);
+    ofTls
+        .keySet()
+        .removeIf(name -> !name.startsWith("ssl.") && !name.startsWith(prefix() + "ssl."));
     Map<String, Object> parsed =
         new HashMap<>(
-            new AbstractConfig(BrokerSecurityConfigs.CONFIG_DEF, settings, false)
+            new AbstractConfig(BrokerSecurityConfigs.CONFIG_DEF, ofTls, false)
                 .valuesWithPrefixOverride(prefix()));
-    // What else changes is no reason to read certificates again.
-    parsed.keySet().removeIf(name -> !name.startsWith("ssl.") && !name.startsWith("principal."));
+    parsed.keySet().removeIf(name -> !name.startsWith("ssl."));
     parsed.remove(SslConfigs.SSL_ENGINE_FACTORY_CLASS_CONFIG);
     parsed.remove(SslConfigs.SSL_PROVIDER_CONFIG, BoringSsl.PROVIDER_NAME);
     // A listener may have none where the others have one.
@@ -224,7 +228,7 @@ public final class TlsContext {
           factory,
           engines,
           isNativeWanted ? NativeEngines.of(engines, settings) : Optional.empty(),
-          ChannelBuilders.createPrincipalBuilder(settings, null, mapper));
+          new DefaultKafkaPrincipalBuilder(null, mapper));
     } catch (KafkaException | GeneralSecurityException refused) {
       throw explained(refused, settings);
     }

@@ -14,6 +14,7 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLEngineResult;
 import javax.net.ssl.SSLEngineResult.HandshakeStatus;
 import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLSession;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.jspecify.annotations.Nullable;
 
@@ -241,6 +242,11 @@ public final class TlsTransport implements Transport {
   /** Who the peer is by its certificate; {@code User:ANONYMOUS} without one. */
   public KafkaPrincipal principal(InetAddress peer) {
     return context.principal(engine.getSession(), peer);
+  }
+
+  /** Returns the TLS session, once the handshake is complete. */
+  public SSLSession session() {
+    return engine.getSession();
   }
 
   /** All that is to be said now, with one write. */

@@ -33,6 +33,18 @@ class ListenerSettingsTest {
   }
 
   @Test
+  void aControllerListenerIsNeverWeakerThanConfigured() {
+    String settings =
+        "listeners=INSIDE://:9092,CONTROLLER://:9093 controller.listener.names=CONTROLLER"
+            + " controller.quorum.voters=1@a:9093,2@b:9093 listener.security.protocol.map=";
+    assertThatThrownBy(() -> read(settings + "INSIDE:PLAINTEXT,CONTROLLER:SSL"))
+        .hasMessageContaining("CONTROLLER is configured as SSL, but it would use PLAINTEXT");
+    assertThat(read(settings + "INSIDE:SSL,CONTROLLER:PLAINTEXT").all())
+        .map(KafkaListener::protocol)
+        .containsOnly(SecurityProtocol.SSL);
+  }
+
+  @Test
   void eachListenerHasItsNameProtocolAndAddresses() {
     ListenerSettings settings =
         read(

@@ -7,6 +7,8 @@ import io.milena.Seeds;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Random;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import javax.security.auth.callback.Callback;
 import javax.security.auth.callback.NameCallback;
 import javax.security.auth.callback.PasswordCallback;
@@ -125,7 +127,7 @@ class SaslExchangeTest {
 
   @Test
   void plainTakesTheUsersOfScramToo() throws Exception {
-    PlainUsers users = new PlainUsers(Map.of("bob", "configured"), credentials);
+    PlainUsers users = new PlainUsers(Map.of("bob", "configured"), scramUsers());
     setPassword(ScramMechanism.SCRAM_SHA_512, "ana", "secret");
     setPassword(ScramMechanism.SCRAM_SHA_256, "bob", "of scram");
     for (int i = 0; i < 2; i++) { // the second time from memory
@@ -142,6 +144,11 @@ class SaslExchangeTest {
     assertThat(plain(users, "ana", "newer")).isTrue();
     passwords.clear();
     assertThat(plain(users, "ana", "newer")).isFalse();
+  }
+
+  private Map<ScramMechanism, Users> scramUsers() {
+    return Stream.of(ScramMechanism.values())
+        .collect(Collectors.toMap(each -> each, each -> new ScramUsers(each, credentials)));
   }
 
   private static boolean plain(Users users, String user, String password) {
@@ -166,7 +173,7 @@ class SaslExchangeTest {
     Map<String, Users> all =
         Map.of(
             "PLAIN",
-            new PlainUsers(Map.of(), credentials),
+            new PlainUsers(Map.of(), scramUsers()),
             "SCRAM-SHA-256",
             new ScramUsers(ScramMechanism.SCRAM_SHA_256, credentials),
             "OAUTHBEARER",

@@ -20,4 +20,15 @@ public final class Principals {
     }
     return new KafkaPrincipal(text.substring(0, colon), text.substring(colon + 1));
   }
+
+  /**
+   * Returns a principal with only the type and name of another. A custom principal builder may
+   * return a subclass, which never equals a parsed principal.
+   */
+  public static KafkaPrincipal base(KafkaPrincipal principal) {
+    return principal.getClass() == KafkaPrincipal.class
+        ? principal
+        : new KafkaPrincipal(
+            principal.getPrincipalType(), principal.getName(), principal.tokenAuthenticated());
+  }
 }

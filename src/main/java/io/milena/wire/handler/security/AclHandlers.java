@@ -8,6 +8,7 @@ import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.security.Acl;
 import io.milena.security.Authorizer;
 import io.milena.security.Explanation;
+import io.milena.security.PluginAuthorizer;
 import io.milena.wire.handler.ApiHandler;
 import io.milena.wire.handler.AuditLog;
 import io.milena.wire.handler.RequestContext;
@@ -92,6 +93,13 @@ public final class AclHandlers {
       return refused(
           Errors.INVALID_REQUEST, "The filter has elements that are not known: " + filter);
     }
+    if (context.authorizer() instanceof PluginAuthorizer plugin) {
+      return plugin
+          .acls(filter)
+          .thenApply(acls ->
+              new DescribeAclsResponseData()
+                  .setResources(DescribeAclsResponse.aclsResources(acls)));
+    }
     List<AclBinding> matching =
         metadata.image().security().acls().stream()
             .map(Acl::toBinding)
@@ -121,6 +129,9 @@ public final class AclHandlers {
                         AclOperation.fromCode(it.operation()),
                         AclPermissionType.fromCode(it.permissionType())))
                 .toList();
+    if (context.authorizer() instanceof PluginAuthorizer plugin) {
+      return PluginAcls.create(context, plugin, acls);
+    }
     return metadata
         .submit(new MetadataCommand.CreateAcls(acls))
         .thenApply(reply -> {
@@ -154,6 +165,9 @@ public final class AclHandlers {
                         it.operation(),
                         it.permissionType()))
                 .toList();
+    if (context.authorizer() instanceof PluginAuthorizer plugin) {
+      return PluginAcls.delete(context, plugin, filters.stream().map(AclFilter::toKafka).toList());
+    }
     return metadata
         .submit(new MetadataCommand.DeleteAcls(filters))
         .thenApply(reply -> {

@@ -4,6 +4,7 @@ import io.milena.common.Clock;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.security.DelegationToken;
+import io.milena.metadata.image.security.Principals;
 import io.milena.security.JoinToken;
 import io.milena.security.TokenSecret;
 import io.milena.wire.handler.ApiHandler;
@@ -69,13 +70,13 @@ public final class TokenHandlers {
 
   /** A token is for those who have logged in, and not by another token. */
   private static boolean mayAsk(RequestContext context) {
-    return !context.principal().equals(KafkaPrincipal.ANONYMOUS)
-        && !context.principal().tokenAuthenticated();
+    return !Principals.base(context.principal()).equals(KafkaPrincipal.ANONYMOUS)
+        && !Principals.base(context.principal()).tokenAuthenticated();
   }
 
   private CompletionStage<? extends ApiMessage> create(RequestContext context, ApiMessage message) {
     CreateDelegationTokenRequestData request = (CreateDelegationTokenRequestData) message;
-    KafkaPrincipal requester = context.principal();
+    KafkaPrincipal requester = Principals.base(context.principal());
     boolean isForOther =
         request.ownerPrincipalName() != null && !request.ownerPrincipalName().isEmpty();
     KafkaPrincipal owner =
@@ -197,7 +198,7 @@ public final class TokenHandlers {
       return refused(Errors.DELEGATION_TOKEN_NOT_FOUND, 0);
     }
     DelegationToken token = found.get();
-    if (!isOfOwnerOrRenewer(token, context.principal())) {
+    if (!isOfOwnerOrRenewer(token, Principals.base(context.principal()))) {
       return refused(Errors.DELEGATION_TOKEN_OWNER_MISMATCH, 0);
     }
     long nowMs = clock.wallClockMs();
@@ -263,7 +264,7 @@ public final class TokenHandlers {
       // Who is shown it can become a node.
       return context.allowsOnCluster(AclOperation.CLUSTER_ACTION);
     }
-    return isOfOwnerOrRenewer(token, context.principal())
+    return isOfOwnerOrRenewer(token, Principals.base(context.principal()))
         || context.allows(AclOperation.DESCRIBE, ResourceType.DELEGATION_TOKEN, token.id())
         || context.allows(
             AclOperation.DESCRIBE_TOKENS, ResourceType.USER, token.owner().toString());
