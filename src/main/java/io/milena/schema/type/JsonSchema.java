@@ -2,9 +2,12 @@ package io.milena.schema.type;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import java.net.URLDecoder;
-import java.nio.charset.StandardCharsets;
+import io.milena.schema.json.BoundedPatterns;
+import io.milena.schema.json.CanonicalSchema;
+import io.milena.schema.json.SchemaComparison;
+import io.milena.schema.json.SchemaResources;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -15,8 +18,7 @@ import java.util.function.Function;
  * A JSON Schema of any draft. What it refers to is looked for in itself and among the schemas that
  * it was registered with, and never fetched.
  */
-public record JsonSchema(
-    JsonNode root, String text, List<JsonSchema.Document> referred, JsonNames names)
+public record JsonSchema(JsonNode root, String text, List<JsonSchema.Document> referred)
     implements ParsedSchema {
 
   private static final Set<String> TYPES =
@@ -45,17 +47,12 @@ public record JsonSchema(
           "unevaluatedItems",
           "unevaluatedProperties");
 
-  private static final String META_SCHEMAS = "json-schema.org/";
-
   /**
    * A schema that others refer to.
    *
    * @param name by which they call it
    */
   public record Document(String name, JsonNode root) {}
-
-  /** A schema within a document, by which its own references are understood. */
-  record Part(JsonNode schema, Document document) {}
 
   static JsonSchema parse(String text, List<Referred> referred, boolean isNew)
       throws InvalidSchemaException {
@@ -64,11 +61,16 @@ public record JsonSchema(
       documents.add(new Document(each.name(), read(each.text())));
     }
     JsonNode root = read(text);
-    JsonSchema schema =
-        new JsonSchema(root, root.toString(), List.copyOf(documents), new JsonNames());
+    JsonSchema schema = new JsonSchema(root, root.toString(), List.copyOf(documents));
     if (isNew) {
       schema.check(root, "#");
       MetaSchemas.check(root);
+      Optional<String> unresolved = schema.resources().unresolvedReference();
+      if (unresolved.isPresent()) {
+        throw new InvalidSchemaException(
+            "$ref \"%s\" is neither in the schema nor among its references; nothing is fetched from elsewhere"
+                .formatted(unresolved.get()));
+      }
     }
     return schema;
   }
@@ -87,29 +89,26 @@ public record JsonSchema(
 
   /** How many instructions its patterns may come to, which its length does not tell. */
   public long patternInstructions() {
-    return LinearPatterns.sizeIn(root)
-        + referred.stream().map(Document::root).mapToLong(LinearPatterns::sizeIn).sum();
+    return BoundedPatterns.sizeIn(root)
+        + referred.stream().map(Document::root).mapToLong(BoundedPatterns::sizeIn).sum();
   }
 
-  /** Returns a function from a subschema that has a {@code $ref} to the schema that it names. */
+  /**
+   * Returns a function from a subschema that has a {@code $ref} to the schema that it names. The
+   * function is not thread-safe.
+   */
   public Function<JsonNode, Optional<JsonNode>> referenceResolver() {
-    return node ->
-        resolve(
-                node.path("$ref").asText(),
-                referred.stream()
-                    .filter(each -> contains(each.root(), node))
-                    .findFirst()
-                    .orElse(start().document()))
-            .map(Part::schema);
+    return resources()::target;
   }
 
-  @SuppressWarnings("ReferenceEquality") // Equal subschemas may be in different documents.
-  private static boolean contains(JsonNode tree, JsonNode node) {
-    return tree == node || tree.valueStream().anyMatch(child -> contains(child, node));
+  private SchemaResources resources() {
+    Map<String, JsonNode> byName = new LinkedHashMap<>();
+    referred.forEach(each -> byName.put(each.name(), each.root()));
+    return new SchemaResources(root, byName);
   }
 
-  Part start() {
-    return new Part(root, new Document("", root));
+  CanonicalSchema canonical() {
+    return CanonicalSchema.of(resources());
   }
 
   /** Looks at what comparisons rely on. */
@@ -153,16 +152,8 @@ public record JsonSchema(
           require(value.isNumber() && value.asLong() >= 0, place, "it is no count");
       case "maximum", "minimum", "multipleOf" ->
           require(value.isNumber(), place, "it is no number");
-      case "$ref" ->
-          require(
-              isMetaSchema(value.asText())
-                  || resolve(value.asText(), start().document()).isPresent(),
-              place,
-              value
-                  + " is neither in the schema nor among its references; nothing is fetched from"
-                  + " elsewhere");
       default -> {
-        // Whatever else there is means nothing, or is compared as it is.
+        // The meta-schema covers the other keywords.
       }
     }
   }
@@ -172,47 +163,6 @@ public record JsonSchema(
     if (!holds) {
       throw new InvalidSchemaException(place + ": " + otherwise);
     }
-  }
-
-  static boolean isMetaSchema(String reference) {
-    return reference.contains(META_SCHEMAS);
-  }
-
-  /** What a {@code $ref} means in a document. */
-  Optional<Part> resolve(String reference, Document from) {
-    int hash = reference.indexOf('#');
-    String address = hash < 0 ? reference : reference.substring(0, hash);
-    String fragment =
-        hash < 0
-            ? ""
-            : URLDecoder.decode(
-                reference.substring(hash + 1).replace("+", "%2B"), StandardCharsets.UTF_8);
-    return document(address, from)
-        .flatMap(document -> {
-          JsonNode found =
-              fragment.isEmpty()
-                  ? document.root()
-                  : fragment.startsWith("/")
-                      ? document.root().at(fragment)
-                      : names.anchored(document.root(), fragment);
-          return found.isMissingNode() ? Optional.empty() : Optional.of(new Part(found, document));
-        });
-  }
-
-  private Optional<Document> document(String address, Document from) {
-    String own = JsonNames.id(from.root());
-    String whole = JsonNames.absolute(own, address);
-    if (address.isEmpty() || whole.equals(own)) {
-      return Optional.of(from);
-    }
-    for (Document each : referred) {
-      if (each.name().equals(address)
-          || each.name().equals(whole)
-          || JsonNames.id(each.root()).equals(whole)) {
-        return Optional.of(each);
-      }
-    }
-    return names.definition(from.root(), whole).map(each -> new Document(whole, each));
   }
 
   @Override
@@ -227,11 +177,21 @@ public record JsonSchema(
 
   @Override
   public List<String> incompatibilities(ParsedSchema writer) {
-    return new JsonSchemaComparison((JsonSchema) writer, this, false).differences();
+    return differences((JsonSchema) writer, false);
   }
 
   @Override
   public List<String> lenientIncompatibilities(ParsedSchema writer) {
-    return new JsonSchemaComparison((JsonSchema) writer, this, true).differences();
+    return differences((JsonSchema) writer, true);
+  }
+
+  private List<String> differences(JsonSchema writer, boolean isLenient) {
+    try {
+      return SchemaComparison.differences(writer.canonical(), canonical(), isLenient);
+    } catch (StackOverflowError _) {
+      return List.of("the schemas cannot be compared: they are nested too deeply");
+    } catch (RuntimeException undecided) {
+      return List.of("the schemas cannot be compared: " + undecided.getMessage());
+    }
   }
 }

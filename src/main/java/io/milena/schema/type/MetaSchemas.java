@@ -1,8 +1,7 @@
 package io.milena.schema.type;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.networknt.schema.SpecVersion.VersionFlag;
-import com.networknt.schema.SpecVersionDetector;
+import io.milena.schema.json.Draft;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -17,17 +16,16 @@ final class MetaSchemas {
 
   /** One that names no draft may be of the seventh or, as many are, of the fourth. */
   static void check(JsonNode schema) throws InvalidSchemaException {
-    Optional<VersionFlag> named =
-        SpecVersionDetector.detectOptionalVersion(schema.path("$schema").asText());
-    Optional<String> fault = fault(schema, named.orElse(VersionFlag.V7));
-    if (fault.isPresent() && (named.isPresent() || fault(schema, VersionFlag.V4).isPresent())) {
+    Optional<Draft> named = Draft.declaredBy(schema);
+    Optional<String> fault = fault(schema, named.orElse(Draft.V7));
+    if (fault.isPresent() && (named.isPresent() || fault(schema, Draft.V4).isPresent())) {
       throw new InvalidSchemaException(fault.get());
     }
   }
 
-  private static Optional<String> fault(JsonNode schema, VersionFlag draft)
+  private static Optional<String> fault(JsonNode schema, Draft draft)
       throws InvalidSchemaException {
-    String meta = "{\"$schema\":\"%1$s\",\"$ref\":\"%1$s\"}".formatted(draft.getId());
+    String meta = "{\"$schema\":\"%1$s\",\"$ref\":\"%1$s\"}".formatted(draft.metaSchema());
     AtomicInteger steps = new AtomicInteger();
     return new JsonValidator(JsonSchema.parse(meta, List.of(), false))
         .fault(schema, () -> steps.incrementAndGet() > STEPS_MAX)

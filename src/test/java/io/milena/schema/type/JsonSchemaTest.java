@@ -63,7 +63,6 @@ class JsonSchemaTest {
           {'type':['string','number']}                         | {'anyOf':[{'type':'string'},{'type':'null'}]}         | fails
           {'enum':['a','b']}                                   | {'oneOf':[{'const':'a'},{'const':'b'}]}               | reads
           {'enum':['a','c']}                                   | {'oneOf':[{'const':'a'},{'const':'b'}]}               | fails
-          {'then':{'$ref':'#/$defs/n'},'$defs':{'n':{}}}       | {'then':{'$ref':'#/$defs/n'},'$defs':{'n':{'const':1}}} | fails
           {'not':{'type':'string'}}                            | {'not':{'type':['string','null']}}                    | fails
           {'$ref':'#/definitions/n','definitions':{'n':{'type':'integer'}}} | {'type':'number'}                        | reads
           {'$ref':'#/$defs/n','$defs':{'n':{'type':'string'}}} | {'type':'number'}                                     | fails
@@ -73,10 +72,102 @@ class JsonSchemaTest {
     assertThat(why.isEmpty()).as(why.toString()).isEqualTo(outcome.equals("reads"));
   }
 
+  /**
+   * The last columns are the verdicts for a change from the first schema to the second, and back.
+   */
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      textBlock =
+          """
+          {'anyOf':[{'type':'integer'},{'type':'number'}]} | {'oneOf':[{'type':'integer'},{'type':'number'}]} | false | true
+          {'anyOf':[{'type':'integer'},{'type':'string'}]} | {'oneOf':[{'type':'string'},{'type':'integer'}]} | true | true
+          {'oneOf':[{'type':'integer'},{'type':'string'}]} | {'oneOf':[{'type':'integer'},{'type':'string'},{'minimum':0}]} | false | false
+          {'type':'object','properties':{'t':{'const':1}},'required':['t']} | {'type':'object','oneOf':[{'properties':{'t':{'const':1}}},{'properties':{'t':{'const':2}}}],'required':['t']} | true | false
+          {'properties':{'id':{},'note':{'type':'string'}},'unevaluatedProperties':false} | {'properties':{'id':{}},'unevaluatedProperties':false} | false | true
+          {'allOf':[{'properties':{'id':{}}}],'unevaluatedProperties':false} | {'properties':{'id':{}},'additionalProperties':false} | true | true
+          {'prefixItems':[{},{}],'unevaluatedItems':false} | {'prefixItems':[{}],'unevaluatedItems':false} | false | true
+          {'dependencies':{'card':['name','zip']}} | {'dependencies':{'card':['name']}} | true | false
+          {'dependencies':{'card':['name','zip']}} | {'dependentRequired':{'card':['zip','name']}} | true | true
+          {'contains':{'type':'integer'}} | {'contains':{'type':'number'}} | true | false
+          {'contains':{'type':'integer'},'maxContains':1} | {'contains':{'type':'number'},'maxContains':1} | false | false
+          {'propertyNames':{'maxLength':3}} | {'propertyNames':{'maxLength':4}} | true | false
+          {'if':{'$ref':'#/$defs/n'},'then':false,'$defs':{'n':{'const':1}}} | {'if':{'$ref':'#/$defs/n'},'then':false,'$defs':{'n':{'enum':[1,2]}}} | false | true
+          {'dependentSchemas':{'a':{'$ref':'#/$defs/n'}},'$defs':{'n':{}}} | {'dependentSchemas':{'a':{'$ref':'#/$defs/n'}},'$defs':{'n':{'required':['b']}}} | false | true
+          {'patternProperties':{'^a':{'type':'null'}},'additionalProperties':false} | {'patternProperties':{'^a':{'type':'null'},'^b':{'type':'string'}},'additionalProperties':false} | true | false
+          {'properties':{'ab':{'type':'string'}}} | {'properties':{'ab':{'type':'string'}},'patternProperties':{'^ab$':{'maxLength':1}}} | false | true
+          {'enum':[1.0,{'a':[2]}]} | {'enum':[{'a':[2.00]},1]} | true | true
+          {'type':'integer','exclusiveMaximum':5} | {'type':'integer','maximum':4,'multipleOf':1} | true | true
+          {'type':'boolean'} | {'enum':[true,false]} | true | true
+          {'not':{'required':['a'],'properties':{'a':{'default':1}}}} | {'type':'null'} | false | false
+          """)
+  void keywordsAreComparedByMeaning(String first, String second, boolean forth, boolean back)
+      throws Exception {
+    for (String draft :
+        List.of("{", "{'$schema':'https://json-schema.org/draft/2020-12/schema',")) {
+      ParsedSchema one = parse(draft + first.substring(1));
+      ParsedSchema other = parse(draft + second.substring(1));
+      assertThat(other.incompatibilities(one).isEmpty())
+          .as("%s", other.incompatibilities(one))
+          .isEqualTo(forth);
+      assertThat(one.incompatibilities(other).isEmpty())
+          .as("%s", one.incompatibilities(other))
+          .isEqualTo(back);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "http://json-schema.org/draft-07/schema#",
+    "https://json-schema.org/draft/2020-12/schema"
+  })
+  void aSchemaWithManyRecursivePropertiesCanChange(String draft) throws Exception {
+    String text =
+        "{'$schema':'"
+            + draft
+            + "',%s'properties':{"
+            + many("'p%d':{'type':'object','$ref':'#'}", 250)
+            + "}}";
+    ParsedSchema before = parse(text.formatted("'maxProperties':9,"));
+    assertThat(parse(text.formatted("'maxProperties':9,'title':'t',")).incompatibilities(before))
+        .isEmpty();
+    assertThat(parse(text.formatted("'maxProperties':10,")).incompatibilities(before)).isEmpty();
+    assertThat(parse(text.formatted("'maxProperties':8,")).incompatibilities(before))
+        .anyMatch(each -> each.contains("maxProperties"));
+  }
+
+  @Test
+  void aLargeDiscriminatedUnionCanChangeInEveryBranch() throws Exception {
+    String branch =
+        "{'type':'object','required':['t'],'properties':{'t':{'const':%d},'v':{'$ref':'#/$defs/v'}}}";
+    String union = "{'oneOf':[%s],'$defs':{'v':{'type':'%s'}}}";
+    assertThat(
+            parse(union.formatted(many(branch, 101), "number"))
+                .incompatibilities(parse(union.formatted(many(branch, 100), "integer"))))
+        .isEmpty();
+  }
+
+  @Test
+  void anOpenBranchCanBeAddedToOneOfOnlyUnderTheLenientPolicy() throws Exception {
+    String branch =
+        "{'type':'object','required':['p%1$d'],'properties':{'p%1$d':{'type':'string'}}}";
+    ParsedSchema before = parse("{'oneOf':[%s]}".formatted(many(branch, 2)));
+    ParsedSchema after = parse("{'oneOf':[%s]}".formatted(many(branch, 3)));
+    assertThat(after.incompatibilities(before)).singleElement().asString().contains("use anyOf");
+    assertThat(after.lenientIncompatibilities(before)).isEmpty();
+  }
+
+  @Test
+  void anUnresolvedReferenceIsNotCompatible() throws Exception {
+    ParsedSchema imported = ParsedSchema.of("JSON", "{\"$ref\":\"gone.json\"}", List.of(), false);
+    assertThat(imported.incompatibilities(parse("{'type':'string'}"))).isNotEmpty();
+    assertThat(parse("{'type':'string'}").incompatibilities(imported)).isNotEmpty();
+  }
+
   @Test
   void schemasThatContainThemselvesAreCompared() throws Exception {
-    String list =
-        "{'type':'object','properties':{'value':{'type':'%s'},'next':{'$ref':'#'}},'not':{'$ref':'#'}}";
+    String list = "{'type':'object','properties':{'value':{'type':'%s'},'next':{'$ref':'#'}}}";
     assertThat(parse(list.formatted("number")).incompatibilities(parse(list.formatted("number"))))
         .isEmpty();
     assertThat(parse(list.formatted("integer")).incompatibilities(parse(list.formatted("number"))))
@@ -157,7 +248,7 @@ class JsonSchemaTest {
                   .incompatibilities(open))
           .singleElement()
           .asString()
-          .contains("too intricate");
+          .contains("patterns are too large");
     }
     String name = "n".repeat(40_000);
     assertThat(

@@ -1,10 +1,9 @@
-package io.milena.schema.type;
+package io.milena.schema.json;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;
-import com.networknt.schema.JsonSchemaException;
 import com.networknt.schema.regex.RegularExpression;
 import com.networknt.schema.regex.RegularExpressionFactory;
 import java.util.ArrayDeque;
@@ -13,10 +12,14 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * The patterns of one JSON Schema, matched in linear time. Those that cannot be, for they look
- * around or refer back, match everything. Any thread.
+ * Matches the patterns of one JSON Schema within limits. RE2 matches most of them in linear time.
+ * Patterns with look-around or backreferences use a backtracking matcher with a step limit. A
+ * pattern that cannot be evaluated throws {@link UndecidedException}. Thread-safe.
  */
-final class LinearPatterns implements RegularExpressionFactory {
+public final class BoundedPatterns implements RegularExpressionFactory {
+
+  /** Limits the steps of one backtracking match to a fraction of a second. */
+  private static final int BACKTRACKING_STEPS_MAX = 10_000_000;
 
   /** Instructions of all of them: ((a{999}){999}){999} has a billion. */
   private static final long SIZE_MAX = 50_000;
@@ -43,29 +46,81 @@ final class LinearPatterns implements RegularExpressionFactory {
   }
 
   private RegularExpression compile(String regex) {
-    String spelt = regex.replaceAll("\\\\u(\\p{XDigit}{4})", "\\\\x{$1}");
+    String spelt = regex.length() > SIZE_MAX ? regex : EcmaPattern.forRe2(regex);
     long own = spelt.length() > SIZE_MAX ? spelt.length() : size(spelt);
     if (size.addAndGet(own) > SIZE_MAX) {
       size.addAndGet(-own);
-      throw new JsonSchemaException("its patterns are too large: say maxLength in place of {n,m}");
+      throw new UndecidedException("its patterns are too large: say maxLength in place of {n,m}");
     }
     try {
       Pattern pattern = Pattern.compile(spelt);
       return value -> {
         if (own * value.length() > WORK_MAX) {
-          throw new JsonSchemaException("a text is too long to be matched with " + regex);
+          throw new UndecidedException("a text is too long to be matched with " + regex);
         }
         return pattern.matcher(value).find();
       };
     } catch (PatternSyntaxException _) {
-      return _ -> true;
+      return backtracking(regex);
+    }
+  }
+
+  private static RegularExpression backtracking(String regex) {
+    try {
+      java.util.regex.Pattern pattern = java.util.regex.Pattern.compile(EcmaPattern.forJava(regex));
+      return value ->
+          pattern.matcher(new MeteredText(value, regex)).useTransparentBounds(true).find();
+    } catch (IllegalArgumentException _) {
+      return _ -> {
+        throw new UndecidedException(
+            "the pattern " + regex + " is not a supported ECMA-262 regular expression");
+      };
+    }
+  }
+
+  /** Counts the accesses of a matcher, which cannot be interrupted in any other way. */
+  private static final class MeteredText implements CharSequence {
+    private final String text;
+    private final String regex;
+    private int steps;
+
+    MeteredText(String text, String regex) {
+      this.text = text;
+      this.regex = regex;
+    }
+
+    private String metered() {
+      if (++steps > BACKTRACKING_STEPS_MAX) {
+        throw new UndecidedException("the pattern " + regex + " backtracks too much; simplify it");
+      }
+      return text;
+    }
+
+    @Override
+    public int length() {
+      return metered().length();
+    }
+
+    @Override
+    public char charAt(int index) {
+      return metered().charAt(index);
+    }
+
+    @Override
+    public CharSequence subSequence(int start, int end) {
+      return text.subSequence(start, end);
+    }
+
+    @Override
+    public String toString() {
+      return text;
     }
   }
 
   /**
    * The instructions at most that repetitions in a schema come to, if all its texts are patterns.
    */
-  static long sizeIn(JsonNode schema) {
+  public static long sizeIn(JsonNode schema) {
     long total = schema.asText().contains("{") ? size(schema.asText()) : 0;
     for (Map.Entry<String, JsonNode> each : schema.properties()) {
       total += each.getKey().contains("{") ? size(each.getKey()) : 0;

@@ -1,0 +1,153 @@
+package io.milena.schema.json;
+
+import io.milena.schema.json.SchemaComparison.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** Compares the array keywords of a reader's term with the facts about written arrays. */
+final class ArrayRules {
+
+  private final SchemaComparison comparison;
+  private final Facts facts;
+  private final Path path;
+
+  /** The facts are the same for all items from this index on. */
+  private final int prefixLength;
+
+  ArrayRules(SchemaComparison comparison, Facts facts, Path path) {
+    this.comparison = comparison;
+    this.facts = facts;
+    this.path = path;
+    this.prefixLength = prefixLength(facts.satisfied());
+  }
+
+  private int prefixLength(Stream<Term> terms) {
+    return facts.reachable(terms, Term::applicators).stream()
+        .mapToInt(each -> each.list("prefixItems").size())
+        .max()
+        .orElse(0);
+  }
+
+  boolean isImpossible() {
+    return minItems() > maxItems()
+        || IntStream.range(0, Math.min(minItems(), prefixLength + 1))
+            .anyMatch(index -> comparison.isEmpty(item(index), path.member("items")));
+  }
+
+  List<String> differences(Term term) {
+    int maxItems = maxItems();
+    List<String> differences =
+        new ArrayList<>(SchemaComparison.sizes(term, "Items", minItems(), maxItems, path));
+    if (term.has("uniqueItems")
+        && maxItems > 1
+        && facts.satisfied().noneMatch(each -> each.has("uniqueItems"))) {
+      differences.add(path.difference("uniqueItems", "duplicates may have been written"));
+    }
+    int rest = Math.max(prefixLength, prefixLength(Stream.of(term)));
+    Set<Term> certain =
+        term.has("unevaluatedItems") ? comparison.certain(facts, term, path) : Set.of();
+    for (int index = 0; index <= rest && index < maxItems; index++) {
+      Facts item = item(index);
+      Path place = path.member(index < rest ? "items/" + index : "items");
+      term.item(index).ifPresent(each -> differences.addAll(comparison.check(item, each, place)));
+      if (term.has("unevaluatedItems") && !evaluates(certain, term, index)) {
+        Facts unevaluated = item;
+        for (Term each : certain) {
+          unevaluated = each.child("contains").map(unevaluated::andNot).orElse(unevaluated);
+        }
+        differences.addAll(
+            comparison.check(unevaluated, term.list("unevaluatedItems").getFirst(), place));
+      }
+    }
+    if (term.has("contains") && !(containsEnough(term) && containsFewEnough(term))) {
+      differences.add(
+          path.difference(
+              "contains", "arrays with another number of such items may have been written"));
+    }
+    return differences;
+  }
+
+  private boolean containsEnough(Term term) {
+    Term wanted = term.list("contains").getFirst();
+    Path place = path.member("contains");
+    int minItems = minItems();
+    long certain =
+        IntStream.range(0, Math.min(minItems, prefixLength + 1))
+            .filter(index -> comparison.proves(item(index), wanted, place))
+            .mapToLong(index -> index < prefixLength ? 1 : minItems - prefixLength)
+            .sum();
+    return certain >= minContains(term)
+        || facts
+            .satisfied()
+            .filter(each -> minContains(each) >= minContains(term))
+            .anyMatch(each ->
+                atEveryIndex(index ->
+                    comparison.proves(
+                        item(index).and(each.list("contains").getFirst(), facts.isWritten(each)),
+                        wanted,
+                        place)));
+  }
+
+  private boolean containsFewEnough(Term term) {
+    Term counted = term.list("contains").getFirst();
+    Path place = path.member("contains");
+    int limit = term.get("maxContains").asInt(Integer.MAX_VALUE);
+    return maxItems() <= limit
+        || facts
+            .satisfied()
+            .filter(each -> each.has("maxContains") && each.get("maxContains").asInt() <= limit)
+            .anyMatch(each ->
+                atEveryIndex(index ->
+                    comparison.proves(
+                        item(index).and(counted, false).exact(),
+                        each.list("contains").getFirst(),
+                        place)));
+  }
+
+  private boolean atEveryIndex(IntPredicate condition) {
+    return IntStream.rangeClosed(0, prefixLength).allMatch(condition);
+  }
+
+  private static int minContains(Term term) {
+    return term.has("contains") ? term.get("minContains").asInt(1) : 0;
+  }
+
+  private int minItems() {
+    return Math.max(
+        facts.lowerLimit("minItems"),
+        facts.satisfied().mapToInt(ArrayRules::minContains).max().orElse(0));
+  }
+
+  private int maxItems() {
+    return Math.min(
+        facts.upperLimit("maxItems"),
+        IntStream.rangeClosed(0, prefixLength)
+            .filter(index -> item(index).isContradictory())
+            .findFirst()
+            .orElse(Integer.MAX_VALUE));
+  }
+
+  private Facts item(int index) {
+    return facts.member(term ->
+        Stream.concat(
+            term.item(index).stream(),
+            term.list("unevaluatedItems").stream().filter(_ -> isUnevaluated(term, index))));
+  }
+
+  private boolean isUnevaluated(Term root, int index) {
+    Set<Term> possible = facts.possible(Stream.of(root));
+    return !evaluates(possible, root, index)
+        && possible.stream().noneMatch(each -> each.has("contains"));
+  }
+
+  private boolean evaluates(Set<Term> terms, Term root, int index) {
+    facts.graph.spend(terms.size());
+    return terms.stream()
+        .anyMatch(each ->
+            each.item(index).isPresent() || (!each.equals(root) && each.has("unevaluatedItems")));
+  }
+}

@@ -1,0 +1,65 @@
+package io.milena.schema.json;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.DecimalNode;
+import com.fasterxml.jackson.databind.node.IntNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.math.BigDecimal;
+import java.util.Map;
+
+/**
+ * A self-contained draft 2020-12 schema that accepts the same values as a registered schema.
+ *
+ * <ul>
+ *   <li>It has no annotations, identifiers or dynamic references.
+ *   <li>Every {@code $ref} points into {@code definitions}, unless it could not be resolved.
+ *   <li>{@code $ref}, {@code anyOf}, {@code oneOf}, {@code not} and {@code if} (with {@code then}
+ *       and {@code else}) are the only keyword of their subschema.
+ *   <li>{@code const} is written as {@code enum}, and dependencies are written as {@code if}.
+ * </ul>
+ *
+ * @param root the main schema; must not be modified
+ * @param definitions the targets of references; must not be modified
+ */
+public record CanonicalSchema(JsonNode root, ObjectNode definitions) {
+
+  static final String REFERENCE_PREFIX = "#/$defs/";
+
+  /** Lists the required properties that have a default. The validator ignores it. */
+  static final String DEFAULTED = "requiredWithDefault";
+
+  /**
+   * Translates a schema.
+   *
+   * @throws IllegalArgumentException if a keyword is malformed or the result would be too large
+   */
+  public static CanonicalSchema of(SchemaResources resources) {
+    return new SchemaTranslator(resources).translate();
+  }
+
+  /** Returns a copy in which equal numbers, such as 1 and 1.0, are equal nodes. */
+  static JsonNode value(JsonNode value) {
+    if (value.isObject()) {
+      ObjectNode copy = JsonNodeFactory.instance.objectNode();
+      for (Map.Entry<String, JsonNode> each : value.properties()) {
+        copy.set(each.getKey(), value(each.getValue()));
+      }
+      return copy;
+    }
+    if (value.isArray()) {
+      ArrayNode copy = JsonNodeFactory.instance.arrayNode(value.size());
+      value.forEach(each -> copy.add(value(each)));
+      return copy;
+    }
+    if (!value.isNumber() || value.isInt()) {
+      return value;
+    }
+    // The library converts a long to a double for multipleOf, but computes exactly with decimals.
+    BigDecimal number = value.decimalValue();
+    return value.canConvertToInt() && value.canConvertToExactIntegral()
+        ? IntNode.valueOf(number.intValue())
+        : DecimalNode.valueOf(number);
+  }
+}

@@ -1,0 +1,169 @@
+package io.milena.schema.json;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.BooleanNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.IdentityHashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The subschemas of the two schemas of a comparison, with references replaced by their targets. It
+ * also holds the work limit of the comparison.
+ */
+final class TermGraph {
+
+  /** Limits a comparison to a few seconds. Some schemas would take exponential time. */
+  private static final int STEPS_MAX = 5_000_000;
+
+  /** The cost, in steps, of compiling a validator or running it once. */
+  private static final int VALIDATOR_STEPS = 20;
+
+  private static final Set<String> SINGLE_SCHEMAS =
+      Set.of(
+          "items",
+          "contains",
+          "unevaluatedItems",
+          "additionalProperties",
+          "unevaluatedProperties",
+          "propertyNames",
+          "not",
+          "if",
+          "then",
+          "else");
+
+  final Term writer;
+  final Term reader;
+
+  /** The schema {@code false}. */
+  final Term nothing;
+
+  private final List<Term> terms = new ArrayList<>();
+  private final IdentityHashMap<JsonNode, Term> byJson = new IdentityHashMap<>();
+  private final Map<Integer, SchemaValidator> validators = new HashMap<>();
+  private final BoundedPatterns patterns = new BoundedPatterns();
+  private long steps;
+
+  TermGraph(CanonicalSchema writerSchema, CanonicalSchema readerSchema) {
+    writer = term(writerSchema.root(), writerSchema.definitions());
+    reader = term(readerSchema.root(), readerSchema.definitions());
+    nothing = term(BooleanNode.FALSE, readerSchema.definitions());
+    Map<JsonNode, Integer> labels = new HashMap<>();
+    for (int i = 0; i < terms.size(); i++) { // Linking appends to the list.
+      terms.get(i).id = labels.computeIfAbsent(link(terms.get(i)), _ -> labels.size());
+    }
+    int classes = labels.size();
+    for (int refined = refine(); refined > classes; refined = refine()) {
+      classes = refined;
+    }
+  }
+
+  /**
+   * Counts work.
+   *
+   * @throws UndecidedException when the limit is reached
+   */
+  void spend(long cost) {
+    steps += cost;
+    if (steps > STEPS_MAX) {
+      throw new UndecidedException("they are too intricate");
+    }
+  }
+
+  boolean accepts(Term term, JsonNode value) {
+    spend(VALIDATOR_STEPS);
+    SchemaValidator validator =
+        validators.computeIfAbsent(
+            term.id,
+            _ -> {
+              spend(10L * VALIDATOR_STEPS);
+              return new SchemaValidator(term.schema, patterns);
+            });
+    return validator.accepts(value, () -> ++steps > STEPS_MAX);
+  }
+
+  boolean matches(String pattern, String name) {
+    spend(1 + name.length());
+    return patterns.getRegularExpression(pattern).matches(name);
+  }
+
+  private Term term(JsonNode json, ObjectNode definitions) {
+    Set<String> followed = new HashSet<>();
+    JsonNode target = json;
+    for (String reference = target.path("$ref").asText();
+        reference.startsWith(CanonicalSchema.REFERENCE_PREFIX) && followed.add(reference);
+        reference = target.path("$ref").asText()) {
+      spend(1);
+      target = definitions.path(reference.substring(CanonicalSchema.REFERENCE_PREFIX.length()));
+    }
+    return byJson.computeIfAbsent(
+        target,
+        added -> {
+          terms.add(new Term(new CanonicalSchema(added, definitions)));
+          return terms.getLast();
+        });
+  }
+
+  /** Links a term to its subschemas, and returns its keywords with the subschemas left out. */
+  private JsonNode link(Term term) {
+    ObjectNode definitions = term.schema.definitions();
+    ObjectNode label = JsonNodeFactory.instance.objectNode();
+    for (Map.Entry<String, JsonNode> entry : term.schema.root().properties()) {
+      String keyword = entry.getKey();
+      JsonNode value = entry.getValue();
+      if (Term.SCHEMA_MAPS.contains(keyword)) {
+        Map<String, Term> named = new LinkedHashMap<>();
+        value.forEachEntry((name, each) -> named.put(name, term(each, definitions)));
+        term.maps.put(keyword, named);
+        named.keySet().forEach(label.putArray(keyword)::add);
+      } else if (SINGLE_SCHEMAS.contains(keyword)
+          || Term.COMBINATIONS.contains(keyword)
+          || keyword.equals("prefixItems")) {
+        Stream<JsonNode> nested = value.isArray() ? value.valueStream() : Stream.of(value);
+        term.lists.put(keyword, nested.map(each -> term(each, definitions)).toList());
+        label.put(keyword, term.list(keyword).size());
+      } else if (keyword.equals("enum")) {
+        label.putPOJO(keyword, value.valueStream().collect(Collectors.toSet()));
+      } else {
+        label.set(keyword, value);
+      }
+    }
+    return term.schema.root().isBoolean() ? term.schema.root() : label;
+  }
+
+  /**
+   * Gives different IDs to terms whose subschemas have different IDs. Repeated until nothing
+   * changes, this finds the equal subschemas of recursive schemas too (partition refinement).
+   *
+   * @return the number of IDs
+   */
+  private int refine() {
+    Map<List<Integer>, Integer> classes = new HashMap<>();
+    int[] ids = new int[terms.size()];
+    for (int i = 0; i < ids.length; i++) {
+      Term term = terms.get(i);
+      List<Integer> signature = new ArrayList<>(List.of(term.id));
+      term.properties().values().forEach(each -> signature.add(each.id));
+      term.patterns().values().forEach(each -> signature.add(each.id));
+      term.lists.forEach((keyword, children) -> {
+        Stream<Integer> childIds = children.stream().map(each -> each.id);
+        (Term.COMBINATIONS.contains(keyword) ? childIds.sorted() : childIds)
+            .forEach(signature::add);
+      });
+      spend(signature.size());
+      ids[i] = classes.computeIfAbsent(signature, _ -> classes.size());
+    }
+    for (int i = 0; i < ids.length; i++) {
+      terms.get(i).id = ids[i];
+    }
+    return classes.size();
+  }
+}
