@@ -1,136 +1,226 @@
 package io.milena.schema.type;
 
-import com.squareup.wire.schema.Field;
-import com.squareup.wire.schema.internal.parser.FieldElement;
-import com.squareup.wire.schema.internal.parser.MessageElement;
-import com.squareup.wire.schema.internal.parser.OneOfElement;
+import com.google.protobuf.DescriptorProtos.DescriptorProto;
+import com.google.protobuf.DescriptorProtos.FieldDescriptorProto;
+import com.google.protobuf.DescriptorProtos.FieldDescriptorProto.Label;
+import com.google.protobuf.DescriptorProtos.FileDescriptorProto;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether what was written with one Protobuf file can be read with another. Fields go by their
- * numbers: names may change.
+ * Checks whether data written with one Protobuf file can be read with another. It compares
+ * descriptors, so the spelling of maps and type names does not matter. Fields are matched by
+ * number.
  */
 final class ProtobufComparison {
 
-  private final ProtobufSchema writer;
-  private final ProtobufSchema reader;
+  private static final int DIFFERENCES_MAX = 50;
+
+  /** Limits the pairs of fields, because a map's entry can be compared with many messages. */
+  private static final int STEPS_MAX = 2_000_000;
+
+  private final Side writer;
+  private final Side reader;
   private final List<String> differences = new ArrayList<>();
+  private final Set<List<String>> compared = new HashSet<>();
+  private int steps;
+
+  /** The messages of a file and of its imports by full name, with a leading dot. */
+  private static final class Side {
+    final ProtobufSchema schema;
+    final Map<String, DescriptorProto> messages = new HashMap<>();
+    final Map<String, List<FieldDescriptorProto>> extensions = new HashMap<>();
+
+    /** The messages that a record can name: those of the file itself, except for map entries. */
+    final SortedSet<String> own = new TreeSet<>();
+
+    Side(ProtobufSchema schema) {
+      this.schema = schema;
+      List<ProtobufSchema> files = schema.withImports();
+      for (ProtobufSchema each : files) {
+        own.clear(); // The main file is the last one.
+        FileDescriptorProto file = each.plainDescriptor();
+        index(
+            file.getPackage().isEmpty() ? "" : "." + file.getPackage(),
+            file.getMessageTypeList(),
+            file.getExtensionList());
+      }
+    }
+
+    private void index(
+        String scope, List<DescriptorProto> nested, List<FieldDescriptorProto> declared) {
+      declared.forEach(
+          each -> extensions.computeIfAbsent(each.getExtendee(), _ -> new ArrayList<>()).add(each));
+      for (DescriptorProto each : nested) {
+        String name = scope + "." + each.getName();
+        messages.put(name, each);
+        if (!isEntry(name)) {
+          own.add(name);
+        }
+        index(name, each.getNestedTypeList(), each.getExtensionList());
+      }
+    }
+
+    DescriptorProto message(String name) {
+      return messages.getOrDefault(name, DescriptorProto.getDefaultInstance());
+    }
+
+    boolean isEntry(String name) {
+      return message(name).getOptions().getMapEntry();
+    }
+
+    Map<Integer, FieldDescriptorProto> fields(String name) {
+      Map<Integer, FieldDescriptorProto> fields = new HashMap<>();
+      extensions.getOrDefault(name, List.of()).forEach(each -> fields.put(each.getNumber(), each));
+      message(name).getFieldList().forEach(each -> fields.put(each.getNumber(), each));
+      return fields;
+    }
+  }
 
   ProtobufComparison(ProtobufSchema writer, ProtobufSchema reader) {
-    this.writer = writer;
-    this.reader = reader;
+    this.writer = new Side(writer);
+    this.reader = new Side(reader);
   }
 
-  /** Why not; empty if so. */
+  /** Returns the reasons why the reader cannot read the writer's data; empty if it can. */
   List<String> differences() {
-    if (!Objects.equals(writer.file().getPackageName(), reader.file().getPackageName())) {
-      return List.of(
-          "the package %s is %s now"
-              .formatted(writer.file().getPackageName(), reader.file().getPackageName()));
+    String before = writer.schema.file().getPackageName();
+    String now = reader.schema.file().getPackageName();
+    if (!Objects.equals(before, now)) {
+      return List.of("the package %s is %s now".formatted(before, now));
     }
-    Map<String, MessageElement> now = reader.messages();
-    writer
-        .messages()
-        .forEach((name, message) -> {
-          MessageElement other = now.get(name);
-          if (other == null) {
-            differences.add("the message " + name + " is gone");
-          } else {
-            compare(name, message, other);
-          }
-        });
-    writer
-        .types()
-        .forEach((name, type) -> {
-          if (!now.containsKey(name)
-              && type instanceof MessageElement imported
-              && reader.types().get(name) instanceof MessageElement other
-              && !imported.equals(other)) {
-            compare(name, imported, other);
-          }
-        });
-    return differences;
+    try {
+      for (String name : writer.own) {
+        if (reader.own.contains(name) || reader.isEntry(name)) {
+          compareMessages(name, name);
+        } else {
+          differ("the message %s is gone".formatted(name.substring(1)));
+        }
+      }
+    } catch (StackOverflowError _) {
+      return List.of("the schemas are nested too deeply to be compared");
+    }
+    return steps > STEPS_MAX
+        ? List.of("the schemas are too intricate to be compared")
+        : differences;
   }
 
-  private void compare(String name, MessageElement before, MessageElement now) {
-    Map<Integer, FieldElement> former = byNumber(before);
-    Map<Integer, FieldElement> present = byNumber(now);
-    Set<Integer> all = new HashSet<>(former.keySet());
-    all.addAll(present.keySet());
-    for (int number : all.stream().sorted().toList()) {
-      FieldElement one = former.get(number);
-      FieldElement other = present.get(number);
+  private void differ(String difference) {
+    if (differences.size() < DIFFERENCES_MAX) {
+      differences.add(difference);
+    }
+  }
+
+  private void compareMessages(String written, String read) {
+    if (steps > STEPS_MAX || !compared.add(List.of(written, read))) {
+      return;
+    }
+    String name = read.substring(1);
+    Map<Integer, FieldDescriptorProto> before = writer.fields(written);
+    Map<Integer, FieldDescriptorProto> now = reader.fields(read);
+    SortedSet<Integer> numbers = new TreeSet<>(before.keySet());
+    numbers.addAll(now.keySet());
+    steps += numbers.size();
+    for (int number : numbers) {
+      FieldDescriptorProto one = before.get(number);
+      FieldDescriptorProto other = now.get(number);
       if (isRequired(one) != isRequired(other)) {
-        differences.add("%s: a required field %d was added or removed".formatted(name, number));
+        differ("%s: a required field %d was added or removed".formatted(name, number));
       }
       if (one != null && other != null) {
-        compare(name, one, other);
+        compareFields("%s.%s = %d".formatted(name, other.getName(), number), one, other);
       }
     }
-    for (OneOfElement choice : now.getOneOfs()) {
-      compare(name, before, choice, present.keySet());
+    compareOneofs(name, writer.message(written), reader.message(read), now);
+  }
+
+  private static boolean isRequired(@Nullable FieldDescriptorProto field) {
+    return field != null && field.getLabel() == Label.LABEL_REQUIRED;
+  }
+
+  private void compareFields(String field, FieldDescriptorProto before, FieldDescriptorProto now) {
+    FieldDescriptorProto.Type encoding = encoding(before.getType());
+    boolean isMessage =
+        encoding == FieldDescriptorProto.Type.TYPE_MESSAGE
+            || encoding == FieldDescriptorProto.Type.TYPE_GROUP;
+    String written = before.getTypeName();
+    String read = now.getTypeName();
+    // An entry is named after its field, which may be renamed.
+    boolean isMap = writer.isEntry(written) || reader.isEntry(read);
+    boolean isResolved = writer.messages.containsKey(written);
+    if (encoding != encoding(now.getType())
+        || (isMessage
+            && (isResolved != reader.messages.containsKey(read)
+                || !(isMap || written.equals(read))))) {
+      differ("%s: %s is %s now".formatted(field, describe(before), describe(now)));
+    } else if (isMap
+        && !writer.isEntry(written)
+        && !Set.of(1, 2).containsAll(writer.fields(written).keySet())) {
+      differ("%s: %s has more fields than the entry of a map".formatted(field, describe(before)));
+    } else if (isMessage) {
+      compareMessages(written, read);
+    } else if (encoding != FieldDescriptorProto.Type.TYPE_BYTES
+        && (before.getLabel() == Label.LABEL_REPEATED)
+            != (now.getLabel() == Label.LABEL_REPEATED)) {
+      // Repeated numbers may be packed, which a singular field cannot read.
+      differ("%s: it is repeated in one of them only".formatted(field));
     }
   }
 
-  private static Map<Integer, FieldElement> byNumber(MessageElement message) {
-    Map<Integer, FieldElement> fields = new HashMap<>();
-    ProtobufSchema.fields(message).forEach(field -> fields.put(field.getTag(), field));
-    return fields;
+  /** Returns the same type for all types whose values can be read as each other's. */
+  private static FieldDescriptorProto.Type encoding(FieldDescriptorProto.Type type) {
+    return switch (type) {
+      case TYPE_INT32, TYPE_UINT32, TYPE_UINT64, TYPE_BOOL, TYPE_ENUM ->
+          FieldDescriptorProto.Type.TYPE_INT64;
+      case TYPE_SINT32 -> FieldDescriptorProto.Type.TYPE_SINT64;
+      case TYPE_STRING -> FieldDescriptorProto.Type.TYPE_BYTES;
+      case TYPE_SFIXED32 -> FieldDescriptorProto.Type.TYPE_FIXED32;
+      case TYPE_SFIXED64 -> FieldDescriptorProto.Type.TYPE_FIXED64;
+      default -> type;
+    };
   }
 
-  private static boolean isRequired(@Nullable FieldElement field) {
-    return field != null && field.getLabel() == Field.Label.REQUIRED;
+  private static String describe(FieldDescriptorProto field) {
+    return field.hasTypeName()
+        ? field.getTypeName().substring(1)
+        : field.getType().name().substring("TYPE_".length()).toLowerCase(Locale.ROOT);
   }
 
-  private void compare(String message, FieldElement before, FieldElement now) {
-    ProtobufType written = ProtobufType.of(before.getType(), message, writer);
-    ProtobufType read = ProtobufType.of(now.getType(), message, reader);
-    String field = "%s.%s = %d".formatted(message, now.getName(), now.getTag());
-    if (!read.reads(written)) {
-      differences.add("%s: %s is %s now".formatted(field, before.getType(), now.getType()));
-    } else if (read.kind() != ProtobufType.Kind.BYTES
-        && (before.getLabel() == Field.Label.REPEATED)
-            != (now.getLabel() == Field.Label.REPEATED)) {
-      differences.add(field + ": it is repeated in one of them only");
-    }
-  }
-
-  /** Of a choice only one member is kept: those that were set together before would be lost. */
-  private void compare(
-      String message, MessageElement before, OneOfElement choice, Set<Integer> present) {
-    Set<Integer> members = numbers(choice);
-    Set<String> origins = new HashSet<>();
-    for (FieldElement each : before.getFields()) {
-      if (members.contains(each.getTag())) {
-        origins.add("field " + each.getName());
+  /** A reader keeps one member of a oneof, so members that were set together would be lost. */
+  private void compareOneofs(
+      String name,
+      DescriptorProto before,
+      DescriptorProto now,
+      Map<Integer, FieldDescriptorProto> present) {
+    Set<String> remaining = new HashSet<>();
+    now.getOneofDeclList().forEach(each -> remaining.add(each.getName()));
+    Map<Integer, String> origins = new HashMap<>();
+    for (FieldDescriptorProto each : before.getFieldList()) {
+      String oneof = isInOneof(each) ? before.getOneofDecl(each.getOneofIndex()).getName() : null;
+      FieldDescriptorProto other = present.get(each.getNumber());
+      if (other == null && remaining.contains(oneof)) {
+        differ("%s: the oneof %s has lost a member".formatted(name, oneof));
+      } else if (other != null && isInOneof(other)) {
+        String origin = oneof == null ? "field " + each.getNumber() : "oneof " + oneof;
+        if (!origins.computeIfAbsent(other.getOneofIndex(), _ -> origin).equals(origin)) {
+          differ(
+              "%s: the oneof %s has members that did not exclude each other"
+                  .formatted(name, now.getOneofDecl(other.getOneofIndex()).getName()));
+        }
       }
     }
-    for (OneOfElement former : before.getOneOfs()) {
-      Set<Integer> numbers = numbers(former);
-      if (numbers.stream().anyMatch(members::contains)) {
-        origins.add("oneof " + former.getName());
-      }
-      if (former.getName().equals(choice.getName()) && !present.containsAll(numbers)) {
-        differences.add("%s: the oneof %s has lost a member".formatted(message, choice.getName()));
-      }
-    }
-    if (origins.size() > 1) {
-      differences.add(
-          "%s: the oneof %s has members that did not exclude each other"
-              .formatted(message, choice.getName()));
-    }
   }
 
-  private static Set<Integer> numbers(OneOfElement choice) {
-    Set<Integer> numbers = new HashSet<>();
-    choice.getFields().forEach(field -> numbers.add(field.getTag()));
-    return numbers;
+  private static boolean isInOneof(FieldDescriptorProto field) {
+    return field.hasOneofIndex() && !field.getProto3Optional();
   }
 }

@@ -14,7 +14,6 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -25,23 +24,50 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Writes a descriptor out as the text of a Protobuf file. Messages keep their order, by which
- * records name them.
+ * Prints a descriptor as the text of a Protobuf file. Every message keeps its index, by which
+ * records name it. The entry of a map is therefore printed as a message, as Confluent's Java
+ * serializer does, if another nested message follows it.
  */
 final class ProtobufDescriptorReader {
+
+  /** A field whose type starts with one of these words would be parsed as something else. */
+  private static final Set<String> KEYWORDS =
+      Set.of(
+          "message",
+          "enum",
+          "option",
+          "oneof",
+          "reserved",
+          "extend",
+          "extensions",
+          "optional",
+          "required",
+          "repeated",
+          "group",
+          "map",
+          "stream",
+          "service",
+          "rpc",
+          "import",
+          "package",
+          "syntax");
 
   private final StringBuilder out = new StringBuilder();
   private final FileDescriptorProto file;
   private final boolean isSorted;
 
-  /** Of the messages that are being written: they hide other types of the same name. */
+  /** The names of the nested types of the enclosing messages, which hide other types. */
   private final ArrayDeque<Set<String>> nestedNames = new ArrayDeque<>();
+
+  /** The full name of the current message, with a leading dot. */
+  private String scope;
 
   private int depth;
 
   private ProtobufDescriptorReader(FileDescriptorProto file, boolean isSorted) {
     this.file = file;
     this.isSorted = isSorted;
+    this.scope = file.getPackage().isEmpty() ? "" : "." + file.getPackage();
   }
 
   /**
@@ -111,6 +137,7 @@ final class ProtobufDescriptorReader {
 
   private void message(DescriptorProto message) {
     open("message " + message.getName());
+    scope += "." + message.getName();
     nestedNames.push(
         Stream.concat(
                 message.getNestedTypeList().stream().map(DescriptorProto::getName),
@@ -127,6 +154,7 @@ final class ProtobufDescriptorReader {
     members(message);
     message.getExtensionList().forEach(this::extension);
     nestedNames.pop();
+    scope = scope.substring(0, scope.lastIndexOf('.'));
     close();
   }
 
@@ -135,17 +163,14 @@ final class ProtobufDescriptorReader {
     if (isSorted) {
       fields.sort(Comparator.comparingInt(FieldDescriptorProto::getNumber));
     }
-    Map<String, DescriptorProto> entries = new HashMap<>();
+    Map<String, DescriptorProto> entries = impliedEntries(message);
     message.getNestedTypeList().stream()
-        .filter(ProtobufDescriptorReader::isMapEntry)
-        .forEach(each -> entries.put(each.getName(), each));
-    Iterator<DescriptorProto> nested = message.getNestedTypeList().iterator();
-    upToMapEntry(nested);
+        .limit(message.getNestedTypeCount() - entries.size())
+        .forEach(this::message);
     message.getEnumTypeList().forEach(this::enumeration);
     Map<Integer, List<FieldDescriptorProto>> choices = new LinkedHashMap<>();
     for (FieldDescriptorProto each : fields) {
-      DescriptorProto entry =
-          entries.get(each.getTypeName().substring(each.getTypeName().lastIndexOf('.') + 1));
+      DescriptorProto entry = entries.get(each.getTypeName());
       // An optional field of proto3 has a choice of its own, which nobody sees.
       if (each.hasOneofIndex() && !each.getProto3Optional()) {
         choices.computeIfAbsent(each.getOneofIndex(), _ -> new ArrayList<>()).add(each);
@@ -153,11 +178,7 @@ final class ProtobufDescriptorReader {
         field(label(each) + type(each), each);
       } else {
         field("map<%s, %s>".formatted(type(entry.getField(0)), type(entry.getField(1))), each);
-        upToMapEntry(nested);
       }
-    }
-    while (nested.hasNext()) {
-      upToMapEntry(nested);
     }
     choices.forEach((index, members) -> {
       open("oneof " + message.getOneofDecl(index).getName());
@@ -167,18 +188,29 @@ final class ProtobufDescriptorReader {
     });
   }
 
-  private static boolean isMapEntry(DescriptorProto message) {
-    return message.getOptions().getMapEntry();
-  }
-
-  private void upToMapEntry(Iterator<DescriptorProto> nested) {
-    while (nested.hasNext()) {
-      DescriptorProto next = nested.next();
-      if (isMapEntry(next)) {
-        return;
+  /** Returns the last nested messages by full name, as far as {@code map<K, V>} implies them. */
+  private Map<String, DescriptorProto> impliedEntries(DescriptorProto message) {
+    Map<String, List<FieldDescriptorProto>> users =
+        message.getFieldList().stream()
+            .collect(Collectors.groupingBy(FieldDescriptorProto::getTypeName));
+    Map<String, DescriptorProto> entries = new HashMap<>();
+    for (DescriptorProto each : message.getNestedTypeList().reversed()) {
+      String name = scope + "." + each.getName();
+      List<FieldDescriptorProto> fields = users.getOrDefault(name, List.of());
+      if (!each.getOptions().getMapEntry()
+          || !each.getFieldList().stream()
+              .map(FieldDescriptorProto::getNumber)
+              .toList()
+              .equals(List.of(1, 2))
+          || fields.size() != 1
+          || fields.getFirst().getLabel() != FieldDescriptorProto.Label.LABEL_REPEATED
+          || !ProtobufDescriptorWriter.entryName(fields.getFirst().getName())
+              .equals(each.getName())) {
+        break;
       }
-      message(next);
+      entries.put(name, each);
     }
+    return entries;
   }
 
   private void range(String keyword, int first, int last) {
@@ -233,13 +265,21 @@ final class ProtobufDescriptorReader {
         : field.getType().name().substring("TYPE_".length()).toLowerCase(Locale.ROOT);
   }
 
-  /** As people write it. */
+  /** Shortens a full name where nothing can hide it. */
   private String relative(String name) {
-    String prefix = "." + file.getPackage() + ".";
-    String shorter =
-        name.startsWith(prefix) ? name.substring(prefix.length()) : name.replaceFirst("^\\.", "");
+    String prefix = file.getPackage().isEmpty() ? "." : "." + file.getPackage() + ".";
+    boolean isInPackage = name.startsWith(prefix);
+    String shorter = isInPackage ? name.substring(prefix.length()) : name.replaceFirst("^\\.", "");
     String first = shorter.split("\\.", 2)[0];
-    return nestedNames.stream().anyMatch(each -> each.contains(first)) ? name : shorter;
+    // A type or package of any import could hide a name that starts in the outermost scope.
+    boolean isSafe =
+        isInPackage || (name.startsWith(".google.protobuf.") && !prefix.contains(".google."));
+    return isSafe
+            && !ProtobufType.isScalar(first)
+            && !KEYWORDS.contains(first)
+            && nestedNames.stream().noneMatch(each -> each.contains(first))
+        ? shorter
+        : name;
   }
 
   private void enumeration(EnumDescriptorProto enumeration) {

@@ -16,6 +16,7 @@ import com.squareup.wire.schema.internal.parser.EnumConstantElement;
 import com.squareup.wire.schema.internal.parser.EnumElement;
 import com.squareup.wire.schema.internal.parser.ExtendElement;
 import com.squareup.wire.schema.internal.parser.FieldElement;
+import com.squareup.wire.schema.internal.parser.GroupElement;
 import com.squareup.wire.schema.internal.parser.MessageElement;
 import com.squareup.wire.schema.internal.parser.OneOfElement;
 import com.squareup.wire.schema.internal.parser.OptionElement;
@@ -23,6 +24,7 @@ import com.squareup.wire.schema.internal.parser.ProtoFileElement;
 import com.squareup.wire.schema.internal.parser.RpcElement;
 import com.squareup.wire.schema.internal.parser.ServiceElement;
 import com.squareup.wire.schema.internal.parser.TypeElement;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -35,8 +37,13 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import kotlin.ranges.IntRange;
+import org.jspecify.annotations.Nullable;
 
-/** Makes the descriptor of a Protobuf file, as protoc would. */
+/**
+ * Builds the descriptor of a Protobuf file as protoc does, with one exception: the messages that
+ * maps and groups imply come after the declared ones. The message indexes of a record count only
+ * the messages that the text declares, and this order makes them valid for the descriptor too.
+ */
 final class ProtobufDescriptorWriter {
 
   private static final Comparator<Location> AS_WRITTEN =
@@ -58,7 +65,9 @@ final class ProtobufDescriptorWriter {
     this.packageName = Objects.requireNonNullElse(schema.file().getPackageName(), "");
   }
 
-  /** Whether {@link #file} has left out no option, and none of proto2's groups. */
+  /**
+   * Checks whether the text can be restored from the descriptor: no option is lost, and no group.
+   */
   boolean isComplete() {
     return isComplete;
   }
@@ -69,19 +78,16 @@ final class ProtobufDescriptorWriter {
         FileDescriptorProto.newBuilder()
             .setName(name)
             .addAllDependency(ProtobufSchema.imports(source));
-    IntStream.range(source.getImports().size(), file.getDependencyCount())
-        .forEach(file::addPublicDependency);
+    int firstPublic = file.getDependencyCount() - source.getPublicImports().size();
+    IntStream.range(source.getImports().size(), firstPublic).forEach(file::addWeakDependency);
+    IntStream.range(firstPublic, file.getDependencyCount()).forEach(file::addPublicDependency);
     if (!packageName.isEmpty()) {
       file.setPackage(packageName);
     }
     if (isProto3) {
       file.setSyntax("proto3");
     }
-    types(
-        source.getTypes(),
-        packageName,
-        (_, message) -> file.addMessageType(message),
-        file::addEnumType);
+    types(source.getTypes(), packageName, file::addMessageType, file::addEnumType);
     source.getServices().forEach(each -> service(each, file.addServiceBuilder()));
     extensions(source.getExtendDeclarations(), packageName, file::addExtension);
     options(source.getOptions(), file::getOptionsBuilder);
@@ -97,12 +103,11 @@ final class ProtobufDescriptorWriter {
   private void types(
       List<TypeElement> types,
       String scope,
-      BiConsumer<Location, DescriptorProto> messages,
+      Consumer<DescriptorProto> messages,
       Consumer<EnumDescriptorProto> enums) {
     for (TypeElement each : types) {
       if (each instanceof MessageElement message) {
         messages.accept(
-            each.getLocation(),
             message(message, scope.isEmpty() ? each.getName() : scope + "." + each.getName()));
       } else if (each instanceof EnumElement enumeration) {
         enums.accept(enumeration(enumeration));
@@ -112,8 +117,7 @@ final class ProtobufDescriptorWriter {
 
   private DescriptorProto message(MessageElement message, String name) {
     DescriptorProto.Builder target = DescriptorProto.newBuilder().setName(message.getName());
-    // Records name their message by its place, and the entries of maps count.
-    Map<Location, DescriptorProto> nested = new TreeMap<>(AS_WRITTEN);
+    List<DescriptorProto> implied = new ArrayList<>();
     Map<Location, FieldDescriptorProto.Builder> fields = new TreeMap<>(AS_WRITTEN);
     for (OneOfElement choice : message.getOneOfs()) {
       choice
@@ -124,13 +128,17 @@ final class ProtobufDescriptorWriter {
       options(
           choice.getOptions(),
           target.addOneofDeclBuilder().setName(choice.getName())::getOptionsBuilder);
-      isComplete &= choice.getGroups().isEmpty();
+      for (GroupElement each : choice.getGroups()) {
+        fields.put(
+            each.getLocation(),
+            group(each, name, implied).setOneofIndex(target.getOneofDeclCount() - 1));
+      }
     }
     for (FieldElement each : message.getFields()) {
       FieldDescriptorProto.Builder field = field(each, name);
-      if (each.getType().startsWith("map<")) {
+      if (ProtobufType.isMap(each.getType())) {
         DescriptorProto entry = mapEntry(each, name);
-        nested.put(each.getLocation(), entry);
+        implied.add(entry);
         field.setLabel(Label.LABEL_REPEATED).setTypeName("." + name + "." + entry.getName());
       } else if (isProto3 && each.getLabel() == Field.Label.OPTIONAL) {
         field.setProto3Optional(true).setOneofIndex(target.getOneofDeclCount());
@@ -138,8 +146,9 @@ final class ProtobufDescriptorWriter {
       }
       fields.put(each.getLocation(), field);
     }
+    message.getGroups().forEach(each -> fields.put(each.getLocation(), group(each, name, implied)));
     fields.values().forEach(target::addField);
-    types(message.getNestedTypes(), name, nested::put, target::addEnumType);
+    types(message.getNestedTypes(), name, target::addNestedType, target::addEnumType);
     message
         .getReserveds()
         .forEach(each ->
@@ -156,8 +165,27 @@ final class ProtobufDescriptorWriter {
                 _ -> {}));
     extensions(message.getExtendDeclarations(), name, target::addExtension);
     options(message.getOptions(), target::getOptionsBuilder);
-    isComplete &= message.getGroups().isEmpty();
-    return target.addAllNestedType(nested.values()).buildPartial();
+    return target.addAllNestedType(implied).buildPartial();
+  }
+
+  private FieldDescriptorProto.Builder group(
+      GroupElement group, String scope, List<DescriptorProto> implied) {
+    isComplete = false;
+    String name = scope + "." + group.getName();
+    DescriptorProto.Builder message = DescriptorProto.newBuilder().setName(group.getName());
+    group.getFields().forEach(each -> message.addField(field(each, name)));
+    implied.add(message.buildPartial());
+    FieldDescriptorProto.Builder field =
+        field(group.getName().toLowerCase(Locale.ROOT), group.getTag(), name, "")
+            .setType(FieldDescriptorProto.Type.TYPE_GROUP);
+    return labeled(field, group.getLabel());
+  }
+
+  private static FieldDescriptorProto.Builder labeled(
+      FieldDescriptorProto.Builder field, Field.@Nullable Label label) {
+    return label == Field.Label.REPEATED || label == Field.Label.REQUIRED
+        ? field.setLabel(Label.valueOf("LABEL_" + label))
+        : field;
   }
 
   private static void ranges(
@@ -183,10 +211,7 @@ final class ProtobufDescriptorWriter {
 
   private FieldDescriptorProto.Builder field(FieldElement field, String scope) {
     FieldDescriptorProto.Builder target =
-        field(field.getName(), field.getTag(), field.getType(), scope);
-    if (field.getLabel() == Field.Label.REPEATED || field.getLabel() == Field.Label.REQUIRED) {
-      target.setLabel(Label.valueOf("LABEL_" + field.getLabel()));
-    }
+        labeled(field(field.getName(), field.getTag(), field.getType(), scope), field.getLabel());
     Optional.ofNullable(field.getDefaultValue()).ifPresent(target::setDefaultValue);
     Optional.ofNullable(field.getJsonName()).ifPresent(target::setJsonName);
     options(field.getOptions(), target::getOptionsBuilder);
@@ -214,7 +239,7 @@ final class ProtobufDescriptorWriter {
   }
 
   private String fullName(String type, String scope) {
-    return "." + schema.resolve(type, scope).orElse(type);
+    return "." + schema.resolve(type, scope).orElse(type.replaceFirst("^\\.", ""));
   }
 
   /** Without underscores, each letter behind one a capital. */
@@ -229,12 +254,17 @@ final class ProtobufDescriptorWriter {
     return camel.toString();
   }
 
+  /** Returns the name of the message that a map field implies. */
+  static String entryName(String field) {
+    return jsonName("_" + field) + "Entry";
+  }
+
   private DescriptorProto mapEntry(FieldElement field, String scope) {
     DescriptorProto.Builder entry =
         DescriptorProto.newBuilder()
-            .setName(jsonName("_" + field.getName()) + "Entry")
-            .addField(field("key", 1, ProtobufType.key(field.getType()), scope))
-            .addField(field("value", 2, ProtobufType.value(field.getType()), scope));
+            .setName(entryName(field.getName()))
+            .addField(field("key", 1, ProtobufType.parts(field.getType()).getFirst(), scope))
+            .addField(field("value", 2, ProtobufType.parts(field.getType()).getLast(), scope));
     entry.getOptionsBuilder().setMapEntry(true);
     return entry.build();
   }

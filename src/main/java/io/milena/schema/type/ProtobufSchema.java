@@ -12,6 +12,7 @@ import com.squareup.wire.schema.internal.parser.OneOfElement;
 import com.squareup.wire.schema.internal.parser.ProtoFileElement;
 import com.squareup.wire.schema.internal.parser.ProtoParser;
 import com.squareup.wire.schema.internal.parser.TypeElement;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HashSet;
 import java.util.List;
@@ -26,10 +27,15 @@ import java.util.stream.Stream;
 /**
  * A Protobuf file.
  *
+ * @param imported the referenced files, and the built-in files that any of them imports
  * @param types messages and enums of the file and of those that it imports, by full name
  */
 public record ProtobufSchema(
-    ProtoFileElement file, String text, List<Referred> referred, Map<String, TypeElement> types)
+    ProtoFileElement file,
+    String text,
+    List<Referred> referred,
+    List<ProtoFileElement> imported,
+    Map<String, TypeElement> types)
     implements ParsedSchema {
 
   private static final int NUMBER_MAX = (1 << 29) - 1;
@@ -52,21 +58,32 @@ public record ProtobufSchema(
   private static ProtobufSchema ofSource(String source, List<Referred> referred, boolean isNew)
       throws InvalidSchemaException {
     ProtoFileElement file = read(source);
-    Map<String, TypeElement> types = new TreeMap<>();
-    for (String each : imports(file)) {
-      ProtobufImports.builtIn(each)
-          .ifPresent(known -> index(prefix(known), known.getTypes(), types));
-    }
+    List<ProtoFileElement> registered = new ArrayList<>();
     for (Referred each : referred) {
-      ProtoFileElement imported = read(source(each.text(), ExtensionRegistry.getEmptyRegistry()));
-      index(prefix(imported), imported.getTypes(), types);
+      registered.add(read(source(each.text(), ExtensionRegistry.getEmptyRegistry())));
     }
+    Map<String, ProtoFileElement> builtIn = new TreeMap<>();
+    Stream.concat(registered.stream(), Stream.of(file)).forEach(each -> addBuiltIn(each, builtIn));
+    referred.forEach(each -> builtIn.remove(each.name()));
+    List<ProtoFileElement> imported =
+        Stream.concat(builtIn.values().stream(), registered.stream()).toList();
+    Map<String, TypeElement> types = new TreeMap<>();
+    imported.forEach(each -> index(prefix(each), each.getTypes(), types));
     index(prefix(file), file.getTypes(), types);
-    ProtobufSchema schema = new ProtobufSchema(file, source, List.copyOf(referred), types);
+    ProtobufSchema schema =
+        new ProtobufSchema(file, source, List.copyOf(referred), imported, types);
     if (isNew) {
       schema.check();
     }
     return schema;
+  }
+
+  private static void addBuiltIn(ProtoFileElement file, Map<String, ProtoFileElement> found) {
+    for (String name : imports(file)) {
+      ProtobufImports.builtIn(name)
+          .filter(each -> found.put(name, each) == null)
+          .ifPresent(each -> addBuiltIn(each, found));
+    }
   }
 
   /** Clients in Python and JavaScript send a descriptor in Base64. */
@@ -97,7 +114,9 @@ public record ProtobufSchema(
 
   /** Names of the files that one imports, those last that it passes on. */
   static List<String> imports(ProtoFileElement file) {
-    return Stream.concat(file.getImports().stream(), file.getPublicImports().stream()).toList();
+    return Stream.of(file.getImports(), file.getWeakImports(), file.getPublicImports())
+        .flatMap(List::stream)
+        .toList();
   }
 
   /** One of the files that this imports, directly or not. */
@@ -108,12 +127,25 @@ public record ProtobufSchema(
   private ProtobufSchema knowing(Map<String, TypeElement> others) {
     Map<String, TypeElement> all = new TreeMap<>(others);
     all.putAll(types);
-    return new ProtobufSchema(file, text, referred, all);
+    return new ProtobufSchema(file, text, referred, imported, all);
   }
 
   /** The file as Protobuf's library needs it for reading and writing messages. */
   public FileDescriptor descriptor() throws InvalidSchemaException {
     return new ProtobufImports(this).link();
+  }
+
+  /** Returns the descriptor without custom options and without linking it. */
+  FileDescriptorProto plainDescriptor() {
+    return new ProtobufDescriptorWriter(this, ExtensionRegistry.getEmptyRegistry()).file("");
+  }
+
+  /** Returns the files whose types this file can use, followed by this file. */
+  List<ProtobufSchema> withImports() {
+    List<ProtobufSchema> files = new ArrayList<>();
+    imported.forEach(each -> files.add(new ProtobufSchema(each, "", List.of(), List.of(), types)));
+    files.add(this);
+    return files;
   }
 
   private static String prefix(ProtoFileElement file) {
@@ -207,8 +239,8 @@ public record ProtobufSchema(
         throw new InvalidSchemaException(
             "%s.%s has the number %d".formatted(name, field.getName(), field.getTag()));
       }
-      ProtobufType type = ProtobufType.of(field.getType(), name, this);
-      if (type.kind() == ProtobufType.Kind.UNKNOWN) {
+      if (ProtobufType.parts(field.getType()).stream()
+          .anyMatch(each -> !ProtobufType.isScalar(each) && resolve(each, name).isEmpty())) {
         throw new InvalidSchemaException(
             "%s.%s is of the type %s, which is not there"
                 .formatted(name, field.getName(), field.getType()));

@@ -152,6 +152,25 @@ class CodecTest {
   }
 
   @Test
+  void messageIndexesCountTheMessagesOfTheText() throws Exception {
+    String file =
+        "syntax = \"proto3\"; message A { %s message B { int32 b = 1; } message C { int32 c = 1; }"
+            + " }";
+    Codec withMap = codec("PROTOBUF", file.formatted("map<string, string> m = 1;"));
+    assertThat(read(withMap, hex("00000000010400000805"))).isEqualTo("{\"b\":5}");
+    assertThat(read(withMap, hex("00000000010400020805"))).isEqualTo("{\"c\":5}");
+    assertThat(Envelope.write(1, withMap.message("A.B"), "{\"b\":5}"))
+        .isEqualTo(hex("00000000010400000805"));
+    Codec withEntry =
+        codec(
+            "PROTOBUF",
+            file.formatted(
+                "repeated MEntry m = 1; message MEntry { option map_entry = true; string key = 1;"
+                    + " string value = 2; }"));
+    assertThat(read(withEntry, hex("00000000010400020805"))).isEqualTo("{\"b\":5}");
+  }
+
+  @Test
   void whatProtobufOnlyClaimsCostsNothing() throws Exception {
     Codec codec = codec("PROTOBUF", FILE, ITEM);
     refused(() -> codec.toJson(hex("0affffff7f")), "ended unexpectedly");

@@ -40,6 +40,14 @@ class ProtobufSchemaTest {
           message A { B a = 1; } message B { }      | message A { C a = 1; } message B { } message C { } | fails
           message A { map<string, int32> a = 1; }   | message A { map<string, int64> a = 1; }        | reads
           message A { map<string, int32> a = 1; }   | message A { map<string, string> a = 1; }       | fails
+          message A { map<string, int32> a = 1; }   | message A { map<string, int32> b = 1; }        | reads
+          message A { map<string, int64> m = 1; }   | message A { repeated .shop.A.MEntry m = 1; message MEntry { option map_entry = true; string key = 1; int64 value = 2; } } | reads
+          message A { repeated MEntry m = 1; message MEntry { option map_entry = true; string key = 1; int64 value = 2; } } | message A { map<string, int64> m = 1; } | reads
+          message A { repeated MEntry m = 1; message MEntry { option map_entry = true; string key = 1; int64 value = 2; } } | message A { } | reads
+          message A { repeated MEntry m = 1; message MEntry { option map_entry = true; string key = 1; int64 value = 2; } } | message A { map<string, string> m = 1; } | fails
+          message A { repeated P m = 1; } message P { string k = 1; int32 v = 2; int32 x = 3; } | message A { map<string, int32> m = 1; } message P { } | fails
+          message A { L l = 1; } message L { }      | message A { repeated L l = 1; } message L { }  | reads
+          message A { } message A2 { extend A { int32 x = 9; } } | message A { } message A2 { extend A { string x = 9; } } | fails
           message A { int32 a = 1; }                | message A { oneof o { int32 a = 1; } }         | reads
           message A { int32 a = 1; int32 b = 2; }   | message A { oneof o { int32 a = 1; int32 b = 2; } } | fails
           message A { oneof o { int32 a = 1; int32 b = 2; } } | message A { oneof o { int32 a = 1; } } | fails
@@ -71,6 +79,7 @@ class ProtobufSchemaTest {
           """
           message A { B b = 1; }                    | shop.A.b is of the type B
           message A { int32 a = 1; int32 b = 1; }   | shop.A has two fields
+          message A { } message A { int32 a = 1; }  | already defined
           message A {                               | schema.proto
           import "b.proto";                         | not among the references
           """)
@@ -116,7 +125,7 @@ class ProtobufSchemaTest {
             "key: \"k\"");
     assertThat(again.text("serialized")).isEqualTo(schema.text("serialized"));
     assertThat(again.descriptor().findMessageTypeByName("A").findNestedTypeByName("B").getIndex())
-        .isEqualTo(1);
+        .isZero();
   }
 
   /** Clients in Python and JavaScript speak descriptors, those in Java texts. */
@@ -162,6 +171,20 @@ class ProtobufSchemaTest {
     assertThat(again.whole()).isEqualTo(schema.whole());
     assertThat(again.text("serialized")).isEqualTo(schema.text("serialized"));
     assertThatThrownBy(() -> parse("AAAA")).hasMessageContaining("neither text nor a descriptor");
+  }
+
+  @Test
+  void groupsAndUnresolvedTypesAreCompared() throws Exception {
+    String group = "syntax = \"proto2\"; message A { optional group G = 1 { optional %s a = 2; } }";
+    assertThat(parse(group.formatted("int64")).incompatibilities(parse(group.formatted("int32"))))
+        .isEmpty();
+    assertThat(parse(group.formatted("string")).incompatibilities(parse(group.formatted("int32"))))
+        .isNotEmpty();
+    ParsedSchema imported =
+        ParsedSchema.of("PROTOBUF", file("message A { X a = 1; }"), List.of(), false);
+    ParsedSchema other =
+        ParsedSchema.of("PROTOBUF", file("message A { Y a = 1; }"), List.of(), false);
+    assertThat(other.incompatibilities(imported)).isNotEmpty();
   }
 
   @Test
