@@ -239,14 +239,13 @@ final class ProtobufDescriptorReader {
   private void field(String type, FieldDescriptorProto field) {
     List<String> options = new ArrayList<>();
     if (field.hasDefaultValue()) {
-      boolean isText =
-          field.getType() == FieldDescriptorProto.Type.TYPE_STRING
-              || field.getType() == FieldDescriptorProto.Type.TYPE_BYTES;
       options.add(
           "default = "
-              + (isText
-                  ? ProtobufOptions.quoted(field.getDefaultValue())
-                  : field.getDefaultValue()));
+              + switch (field.getType()) {
+                case TYPE_STRING -> ProtobufOptions.quoted(field.getDefaultValue());
+                case TYPE_BYTES -> '"' + field.getDefaultValue() + '"'; // It is escaped already.
+                default -> field.getDefaultValue();
+              });
     }
     if (field.hasJsonName()
         && !field.getJsonName().equals(ProtobufDescriptorWriter.jsonName(field.getName()))) {

@@ -38,7 +38,8 @@ public record ProtobufSchema(
     Map<String, TypeElement> types)
     implements ParsedSchema {
 
-  private static final int NUMBER_MAX = (1 << 29) - 1;
+  /** The highest field number. The parser also reads the word {@code max} as this number. */
+  static final int NUMBER_MAX = (1 << 29) - 1;
 
   /** A package is written once, and stands in memory once for each type. */
   private static final int FULL_NAME_MAX = 500;
