@@ -75,7 +75,7 @@ public final class RecordDecoder {
     Registry registry = store.get().known();
     return registry
         .schema(envelope)
-        .filter(known -> SubjectRights.isVisible(client, known))
+        .filter(known -> new SubjectRights(client, registry).isVisible(known))
         .map(known -> {
           Codec codec = store.get().codecs().of(registry, known.content());
           String json = envelope.open(isReadable ? codec.readable() : codec).json();

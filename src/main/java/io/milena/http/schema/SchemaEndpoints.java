@@ -27,15 +27,12 @@ import java.util.UUID;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.common.acl.AclOperation;
 
-/**
- * Confluent's Schema Registry API. A subject needs the rights of the topic that it is named after.
- */
+/** Confluent's Schema Registry API. {@link SubjectRights} defines the permissions. */
 public final class SchemaEndpoints {
 
   private static final int LISTED_MAX = 1_000;
@@ -130,7 +127,7 @@ public final class SchemaEndpoints {
         SchemaRequest.page(
             exchange,
             registry.subjects().keySet().stream()
-                .filter(SchemaRequest.listed(exchange))
+                .filter(SchemaRequest.listed(exchange, registry))
                 .filter(each -> isWanted(exchange, registry, each))));
   }
 
@@ -144,13 +141,12 @@ public final class SchemaEndpoints {
   private CompletionStage<HttpResponse> schemas(Exchange exchange) {
     boolean latestOnly = SchemaRequest.flag(exchange, "latestOnly");
     String ruleType = exchange.query("ruleType").orElse("");
-    Predicate<String> isListed = SchemaRequest.listed(exchange);
     SchemaJson json = new SchemaJson(exchange);
     return read(registry -> {
       Map<String, List<String>> aliases = aliases(exchange, registry);
       Stream<SchemaVersion> versions =
           registry.subjects().keySet().stream()
-              .filter(isListed.or(aliases::containsKey))
+              .filter(SchemaRequest.listed(exchange, registry).or(aliases::containsKey))
               .map(each -> registry.versions(each, SchemaRequest.withDeleted(exchange)))
               .flatMap(each -> each.stream().skip(latestOnly ? Math.max(0, each.size() - 1) : 0))
               .filter(each -> ruleType.isEmpty() || hasRule(each.content(), ruleType));
@@ -174,9 +170,10 @@ public final class SchemaEndpoints {
     return !SchemaRequest.flag(exchange, "aliases")
         ? Map.of()
         : registry.configs().keySet().stream()
-            .filter(SchemaRequest.listed(exchange))
+            .filter(SchemaRequest.listed(exchange, registry))
             .filter(each -> !registry.meant(each).equals(each))
-            .filter(each -> SubjectRights.isVisible(exchange.client(), registry.meant(each)))
+            .filter(each ->
+                new SubjectRights(exchange.client(), registry).isVisible(registry.meant(each)))
             .sorted()
             .collect(Collectors.groupingBy(registry::meant));
   }
@@ -217,7 +214,7 @@ public final class SchemaEndpoints {
 
   private static Registry.Known visible(
       Exchange exchange, Registry registry, String context, int id) {
-    return SubjectRights.visible(exchange.client(), registry.schema(context, id), id);
+    return new SubjectRights(exchange.client(), registry).visible(registry.schema(context, id), id);
   }
 
   /** The ids of the schema that the path's GUID belongs to, by context. */
@@ -271,7 +268,8 @@ public final class SchemaEndpoints {
           ObjectNode answer =
               json.schema(
                   schema.content(), SchemaRequest.formatted(exchange, registry, schema.content()));
-          if (json.isNewClient() && SubjectRights.isVisible(exchange.client(), subject)) {
+          if (json.isNewClient()
+              && new SubjectRights(exchange.client(), registry).isVisible(subject)) {
             registry
                 .versionOf(subject, schema)
                 .ifPresent(found ->
@@ -314,7 +312,7 @@ public final class SchemaEndpoints {
   private static Stream<SchemaVersion> places(
       Exchange exchange, Registry registry, Registry.Known schema) {
     return schema.places().stream()
-        .filter(each -> SubjectRights.isVisible(exchange.client(), each.subject()))
+        .filter(each -> new SubjectRights(exchange.client(), registry).isVisible(each.subject()))
         .map(each -> registry.version(each.subject(), Integer.toString(each.version()), true))
         .filter(each -> !each.isDeleted() || SchemaRequest.flag(exchange, "deleted"))
         .sorted(
@@ -329,7 +327,7 @@ public final class SchemaEndpoints {
           exchange.client().allowsOnCluster(AclOperation.DESCRIBE)
               ? registry.contexts().keySet().stream()
               : registry.subjects().keySet().stream()
-                  .filter(each -> SubjectRights.isVisible(exchange.client(), each))
+                  .filter(each -> new SubjectRights(exchange.client(), registry).isVisible(each))
                   .map(Subjects::context);
       return SchemaRequest.page(
           exchange,

@@ -47,7 +47,7 @@ public final class SchemaRequest {
   }
 
   /** The subject in the path, if the client has a right; without one all subjects are meant. */
-  static String subject(Exchange exchange, AclOperation operation) {
+  static String subject(Exchange exchange, Registry registry, AclOperation operation) {
     if (!exchange.hasPath("subject")) {
       if (operation != AclOperation.DESCRIBE) {
         exchange.client().requireOnCluster(operation);
@@ -55,7 +55,7 @@ public final class SchemaRequest {
       return Subjects.within(context(exchange), Subjects.ALL);
     }
     String subject = Subjects.within(context(exchange), exchange.path("subject"));
-    SubjectRights.require(exchange.client(), operation, subject);
+    new SubjectRights(exchange.client(), registry).require(operation, subject, null);
     return subject;
   }
 
@@ -84,7 +84,7 @@ public final class SchemaRequest {
    * Which subjects a list has. As a prefix, {@code :*:} is every context, and {@code :.:} the
    * default one.
    */
-  static Predicate<String> listed(Exchange exchange) {
+  static Predicate<String> listed(Exchange exchange, Registry registry) {
     String given = exchange.query("subjectPrefix").orElse("");
     boolean isAnyContext =
         given.startsWith(":*:")
@@ -94,7 +94,7 @@ public final class SchemaRequest {
     return subject ->
         (isAnyContext || Subjects.context(subject).equals(Subjects.context(prefix)))
             && Subjects.plain(subject).startsWith(Subjects.plain(prefix))
-            && SubjectRights.isVisible(exchange.client(), subject);
+            && new SubjectRights(exchange.client(), registry).isVisible(subject);
   }
 
   /** The schema as the client wants it written. */

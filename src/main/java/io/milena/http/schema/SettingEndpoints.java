@@ -56,7 +56,7 @@ final class SettingEndpoints {
   }
 
   private CompletionStage<HttpResponse> compatibility(Exchange exchange) {
-    String subject = SchemaRequest.subject(exchange, AclOperation.DESCRIBE);
+    String subject = SchemaRequest.subject(exchange, store.get().known(), AclOperation.DESCRIBE);
     boolean isAny =
         Subjects.plain(subject).isEmpty() || SchemaRequest.flag(exchange, "defaultToGlobal");
     return read(registry ->
@@ -72,7 +72,8 @@ final class SettingEndpoints {
   }
 
   private CompletionStage<HttpResponse> setCompatibility(Exchange exchange) {
-    String subject = SchemaRequest.subject(exchange, AclOperation.ALTER_CONFIGS);
+    String subject =
+        SchemaRequest.subject(exchange, store.get().known(), AclOperation.ALTER_CONFIGS);
     return bodies
         .object(exchange)
         .thenCompose(body ->
@@ -84,13 +85,14 @@ final class SettingEndpoints {
   }
 
   private CompletionStage<HttpResponse> deleteCompatibility(Exchange exchange) {
-    String subject = SchemaRequest.subject(exchange, AclOperation.ALTER_CONFIGS);
+    String subject =
+        SchemaRequest.subject(exchange, store.get().known(), AclOperation.ALTER_CONFIGS);
     return change(
         registry -> new Administration(registry).deleteConfig(subject), SubjectConfig::json);
   }
 
   private CompletionStage<HttpResponse> mode(Exchange exchange) {
-    String subject = SchemaRequest.subject(exchange, AclOperation.DESCRIBE);
+    String subject = SchemaRequest.subject(exchange, store.get().known(), AclOperation.DESCRIBE);
     boolean isAny =
         Subjects.plain(subject).isEmpty() || SchemaRequest.flag(exchange, "defaultToGlobal");
     return read(registry ->
@@ -110,7 +112,8 @@ final class SettingEndpoints {
   }
 
   private CompletionStage<HttpResponse> setMode(Exchange exchange) {
-    String subject = SchemaRequest.subject(exchange, AclOperation.ALTER_CONFIGS);
+    String subject =
+        SchemaRequest.subject(exchange, store.get().known(), AclOperation.ALTER_CONFIGS);
     boolean force = SchemaRequest.flag(exchange, "force");
     return bodies
         .object(exchange)
@@ -128,7 +131,8 @@ final class SettingEndpoints {
   }
 
   private CompletionStage<HttpResponse> deleteMode(Exchange exchange) {
-    String subject = SchemaRequest.subject(exchange, AclOperation.ALTER_CONFIGS);
+    String subject =
+        SchemaRequest.subject(exchange, store.get().known(), AclOperation.ALTER_CONFIGS);
     return change(
         registry ->
             new Administration(registry)

@@ -12,7 +12,9 @@ import io.milena.schema.Registration;
 import io.milena.schema.Registration.Sent;
 import io.milena.schema.Registry;
 import io.milena.schema.RegistryException;
+import io.milena.schema.SchemaContent;
 import io.milena.schema.SchemaVersion;
+import io.milena.schema.Subjects;
 import io.milena.wire.schema.SchemaStore;
 import io.milena.wire.schema.SubjectRights;
 import java.util.List;
@@ -21,6 +23,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import org.apache.kafka.common.acl.AclOperation;
+import org.jspecify.annotations.Nullable;
 
 /** The paths that are about one subject, which may be named by an alias. */
 final class SubjectEndpoints {
@@ -38,23 +41,19 @@ final class SubjectEndpoints {
 
   List<Endpoint> endpoints() {
     return List.of(
-        endpoint("POST", SUBJECT, AclOperation.DESCRIBE, this::find),
+        withSchema(SUBJECT, AclOperation.DESCRIBE, this::find),
         endpoint("DELETE", SUBJECT, AclOperation.DELETE, this::deleteSubject),
         endpoint("GET", SUBJECT + "/metadata", AclOperation.DESCRIBE, this::withMetadata),
         endpoint("GET", SUBJECT + "/versions", AclOperation.DESCRIBE, this::versions),
-        endpoint("POST", SUBJECT + "/versions", AclOperation.WRITE, this::register),
-        endpoint("GET", VERSION, AclOperation.DESCRIBE, this::version),
+        withSchema(SUBJECT + "/versions", AclOperation.WRITE, this::register),
+        referable(VERSION, this::version),
         endpoint("DELETE", VERSION, AclOperation.DELETE, this::deleteVersion),
-        endpoint("GET", VERSION + "/schema", AclOperation.DESCRIBE, this::versionText),
+        referable(VERSION + "/schema", this::versionText),
         endpoint("GET", VERSION + "/referencedby", AclOperation.DESCRIBE, this::referencedBy),
-        endpoint(
-            "POST", "/compatibility" + SUBJECT + "/versions", AclOperation.DESCRIBE, this::test),
-        endpoint("POST", "/compatibility" + VERSION, AclOperation.DESCRIBE, this::test));
+        withSchema("/compatibility" + SUBJECT + "/versions", AclOperation.DESCRIBE, this::test),
+        withSchema("/compatibility" + VERSION, AclOperation.DESCRIBE, this::test));
   }
 
-  /**
-   * @param right that is needed on an alias, and on what it stands for
-   */
   private Endpoint endpoint(
       String method,
       String path,
@@ -63,26 +62,81 @@ final class SubjectEndpoints {
     return new Endpoint(
         method,
         path,
-        exchange -> {
-          String named = SchemaRequest.subject(exchange, right);
-          return store
-              .get()
-              .read(registry -> registry.meant(named))
-              .thenCompose(subject -> {
-                SubjectRights.require(exchange.client(), right, subject);
-                return handler.apply(exchange, subject);
-              });
-        });
+        exchange ->
+            store
+                .get()
+                .read(registry -> authorized(exchange, registry, right, null))
+                .thenCompose(subject -> handler.apply(exchange, subject)));
   }
 
-  private CompletionStage<Sent> sent(Exchange exchange) {
-    return bodies
-        .object(exchange)
-        .thenApply(body -> {
-          Sent sent = Sent.of(body, SchemaRequest.flag(exchange, "normalize"));
-          SubjectRights.requireReferred(exchange.client(), sent.content());
-          return sent;
-        });
+  /**
+   * An endpoint for one version, which a client may also read through a schema that refers to it.
+   */
+  private Endpoint referable(
+      String path, BiFunction<Exchange, String, CompletionStage<HttpResponse>> handler) {
+    return new Endpoint(
+        "GET",
+        path,
+        exchange ->
+            store
+                .get()
+                .read(registry -> {
+                  SubjectRights rights = new SubjectRights(exchange.client(), registry);
+                  String subject = named(exchange);
+                  String version = exchange.path("version");
+                  return !rights.isVisible(subject)
+                          && version.matches("[0-9]{1,9}")
+                          && rights.isReferenced(subject, Integer.parseInt(version))
+                      ? subject
+                      : authorized(exchange, registry, AclOperation.DESCRIBE, null);
+                })
+                .thenCompose(subject -> handler.apply(exchange, subject)));
+  }
+
+  private interface SchemaHandler {
+    CompletionStage<HttpResponse> handle(Exchange exchange, String subject, Sent sent);
+  }
+
+  /** An endpoint with a schema in its body. The permissions for a new subject depend on it. */
+  private Endpoint withSchema(String path, AclOperation right, SchemaHandler handler) {
+    return new Endpoint(
+        "POST",
+        path,
+        exchange ->
+            bodies
+                .object(exchange)
+                .thenCompose(body -> {
+                  Sent sent = Sent.of(body, SchemaRequest.flag(exchange, "normalize"));
+                  return store
+                      .get()
+                      .work(registry -> authorized(exchange, registry, right, sent.content()))
+                      .thenCompose(subject -> handler.handle(exchange, subject, sent));
+                }));
+  }
+
+  private static String named(Exchange exchange) {
+    return Subjects.within(SchemaRequest.context(exchange), exchange.path("subject"));
+  }
+
+  /** Returns the subject of the request. The permission is needed on an alias and on its target. */
+  private static String authorized(
+      Exchange exchange, Registry registry, AclOperation right, @Nullable SchemaContent sent) {
+    SubjectRights rights = new SubjectRights(exchange.client(), registry);
+    String subject = registry.meant(named(exchange));
+    rights.require(right, named(exchange), sent);
+    rights.require(right, subject, sent);
+    if (sent != null) {
+      rights.requireReferred(subject, sent);
+    }
+    return subject;
+  }
+
+  /** A subject of the same name in another context can have other permissions. */
+  private static void requireNamesake(
+      Exchange exchange, Registry registry, String subject, String namesake) {
+    if (!namesake.equals(subject)) {
+      new SubjectRights(exchange.client(), registry).require(AclOperation.DESCRIBE, namesake, null);
+    }
   }
 
   private static HttpResponse told(Exchange exchange, Registry registry, SchemaVersion version) {
@@ -140,7 +194,10 @@ final class SubjectEndpoints {
             SchemaRequest.ask(
                 store.get(),
                 exchange,
-                registry -> answer.apply(registry, registry.version(each, number, withDeleted))));
+                registry -> {
+                  requireNamesake(exchange, registry, subject, each);
+                  return answer.apply(registry, registry.version(each, number, withDeleted));
+                }));
   }
 
   /** The newest version whose metadata has every {@code key} with the {@code value} beside it. */
@@ -161,10 +218,11 @@ final class SubjectEndpoints {
                     subject, keys, values, SchemaRequest.withDeleted(exchange))));
   }
 
-  private CompletionStage<HttpResponse> register(Exchange exchange, String subject) {
+  private CompletionStage<HttpResponse> register(Exchange exchange, String subject, Sent sent) {
     SchemaJson json = new SchemaJson(exchange);
-    return sent(exchange)
-        .thenCompose(sent -> store.get().register(exchange.client(), subject, sent))
+    return store
+        .get()
+        .register(exchange.client(), subject, sent)
         .thenCompose(version ->
             SchemaRequest.ask(
                 store.get(),
@@ -175,18 +233,21 @@ final class SubjectEndpoints {
         .thenApply(SchemaJson::response);
   }
 
-  private CompletionStage<HttpResponse> find(Exchange exchange, String subject) {
-    return sent(exchange)
-        .thenCompose(sent ->
-            SchemaRequest.inAnyContext(store.get(), subject, each -> find(exchange, each, sent)));
-  }
-
   private CompletionStage<HttpResponse> find(Exchange exchange, String subject, Sent sent) {
     boolean withDeleted = SchemaRequest.withDeleted(exchange);
-    return store
-        .get()
-        .work(registry ->
-            told(exchange, registry, new Registration(registry).find(subject, sent, withDeleted)));
+    return SchemaRequest.inAnyContext(
+        store.get(),
+        subject,
+        each ->
+            store
+                .get()
+                .work(registry -> {
+                  requireNamesake(exchange, registry, subject, each);
+                  new SubjectRights(exchange.client(), registry)
+                      .requireReferred(each, sent.content());
+                  return told(
+                      exchange, registry, new Registration(registry).find(each, sent, withDeleted));
+                }));
   }
 
   private CompletionStage<HttpResponse> deleteSubject(Exchange exchange, String subject) {
@@ -213,11 +274,11 @@ final class SubjectEndpoints {
         .thenApply(SchemaJson::response);
   }
 
-  private CompletionStage<HttpResponse> test(Exchange exchange, String subject) {
+  private CompletionStage<HttpResponse> test(Exchange exchange, String subject, Sent sent) {
     boolean isVerbose = SchemaRequest.flag(exchange, "verbose");
-    return sent(exchange)
-        .thenCompose(
-            sent -> store.get().work(registry -> reasons(exchange, registry, subject, sent)))
+    return store
+        .get()
+        .work(registry -> reasons(exchange, registry, subject, sent))
         .exceptionally(failure -> {
           if (isVerbose
               && failure.getCause() instanceof RegistryException wrong

@@ -129,7 +129,9 @@ public final class SchemaResources {
 
   /** Returns the target of the {@code $ref} of a subschema of one of the documents. */
   public Optional<JsonNode> target(JsonNode subschema) {
-    return resolve(subschema.path("$ref").asText(), subschemas.getOrDefault(subschema, root).resource).map(each -> each.json);
+    return resolve(
+            subschema.path("$ref").asText(), subschemas.getOrDefault(subschema, root).resource)
+        .map(each -> each.json);
   }
 
   Subschema root() {

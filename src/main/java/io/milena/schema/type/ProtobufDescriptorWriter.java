@@ -9,6 +9,7 @@ import com.google.protobuf.DescriptorProtos.MethodDescriptorProto;
 import com.google.protobuf.DescriptorProtos.ServiceDescriptorProto;
 import com.google.protobuf.ExtensionRegistry;
 import com.google.protobuf.Message;
+import com.google.protobuf.TextFormat;
 import com.squareup.wire.Syntax;
 import com.squareup.wire.schema.Field;
 import com.squareup.wire.schema.Location;
@@ -24,7 +25,6 @@ import com.squareup.wire.schema.internal.parser.ProtoFileElement;
 import com.squareup.wire.schema.internal.parser.RpcElement;
 import com.squareup.wire.schema.internal.parser.ServiceElement;
 import com.squareup.wire.schema.internal.parser.TypeElement;
-import com.google.protobuf.TextFormat;
 import java.math.BigInteger;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
@@ -216,7 +216,8 @@ final class ProtobufDescriptorWriter {
   private FieldDescriptorProto.Builder field(FieldElement field, String scope) {
     FieldDescriptorProto.Builder target =
         labeled(field(field.getName(), field.getTag(), field.getType(), scope), field.getLabel());
-    Optional.ofNullable(field.getDefaultValue()).ifPresent(text -> target.setDefaultValue(defaultValue(field.getType(), text)));
+    Optional.ofNullable(field.getDefaultValue())
+        .ifPresent(text -> target.setDefaultValue(defaultValue(field.getType(), text)));
     Optional.ofNullable(field.getJsonName()).ifPresent(target::setJsonName);
     options(field.getOptions(), target::getOptionsBuilder);
     return target;
@@ -246,11 +247,16 @@ final class ProtobufDescriptorWriter {
   private static String defaultValue(String type, String text) {
     if (type.equals("bytes")) {
       // The parser turns each escaped byte into one character.
-      Charset charset = text.chars().allMatch(each -> each <= 0xff) ? StandardCharsets.ISO_8859_1 : StandardCharsets.UTF_8;
+      Charset charset =
+          text.chars().allMatch(each -> each <= 0xff)
+              ? StandardCharsets.ISO_8859_1
+              : StandardCharsets.UTF_8;
       return TextFormat.escapeBytes(text.getBytes(charset));
     }
     boolean isInteger = ProtobufType.isScalar(type) && (type.endsWith("32") || type.endsWith("64"));
-    return isInteger && text.matches("-?0[xX]\\p{XDigit}{1,16}") ? new BigInteger(text.replaceFirst("0[xX]", ""), 16).toString() : text;
+    return isInteger && text.matches("-?0[xX]\\p{XDigit}{1,16}")
+        ? new BigInteger(text.replaceFirst("0[xX]", ""), 16).toString()
+        : text;
   }
 
   private String fullName(String type, String scope) {
@@ -298,7 +304,11 @@ final class ProtobufDescriptorWriter {
         .forEach(each ->
             ranges(
                 each.getValues(),
-                (first, last) -> target.addReservedRangeBuilder().setStart(first).setEnd(last == ProtobufSchema.NUMBER_MAX ? Integer.MAX_VALUE : last),
+                (first, last) ->
+                    target
+                        .addReservedRangeBuilder()
+                        .setStart(first)
+                        .setEnd(last == ProtobufSchema.NUMBER_MAX ? Integer.MAX_VALUE : last),
                 target::addReservedName));
     options(enumeration.getOptions(), target::getOptionsBuilder);
     return target.buildPartial();

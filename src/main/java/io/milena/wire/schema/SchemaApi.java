@@ -138,7 +138,8 @@ public final class SchemaApi implements PrivateApi {
             .thenApply(found -> answer(found.id(), found.version(), found.content()))
         : store
             .get()
-            .read(registry -> SubjectRights.visible(caller, registry.schema(guid), guid))
+            .read(registry ->
+                new SubjectRights(caller, registry).visible(registry.schema(guid), guid))
             .thenApply(found -> answer(found.id(), -1, found.content()));
   }
 

@@ -45,9 +45,11 @@ public record SchemaChoice(
       return store.work(registry ->
           id < 0 ? byVersion(registry, caller, topic) : byId(store, registry, caller, topic));
     }
-    SubjectRights.requireReferred(caller, sent);
     return store
-        .work(registry -> registry.meant(subject(topic, () -> codec(store, registry, sent).name())))
+        .work(registry -> {
+          new SubjectRights(caller, registry).requireReferred(Subjects.ALL, sent);
+          return registry.meant(subject(topic, () -> codec(store, registry, sent).name()));
+        })
         .thenCompose(
             named -> store.register(caller, named, new Registration.Sent(sent, -1, -1, false)));
   }
@@ -64,19 +66,20 @@ public record SchemaChoice(
                           + strategy
                           + " the subject depends on the schema: send that, or its id");
                 }));
-    SubjectRights.require(caller, AclOperation.DESCRIBE, named);
+    new SubjectRights(caller, registry).require(AclOperation.DESCRIBE, named, null);
     return registry.version(named, Integer.toString(version), false);
   }
 
   /** Unless the subject is named, any will do: to insist on it is for the topic. */
   private SchemaVersion byId(SchemaStore store, Registry registry, Caller caller, String topic) {
     String context = subject == null ? Subjects.DEFAULT_CONTEXT : Subjects.context(subject);
-    Registry.Known known = SubjectRights.visible(caller, registry.schema(context, id), id);
+    Registry.Known known =
+        new SubjectRights(caller, registry).visible(registry.schema(context, id), id);
     String named = subject(topic, () -> codec(store, registry, known.content()).name());
     Stream<String> others =
         subject == null ? known.places().stream().map(Registry.Place::subject) : Stream.empty();
     return Stream.concat(Stream.of(named), others)
-        .filter(each -> SubjectRights.isVisible(caller, each))
+        .filter(each -> new SubjectRights(caller, registry).isVisible(each))
         .flatMap(each -> registry.versionOf(each, known).stream())
         .findFirst()
         .orElseThrow(() ->

@@ -36,6 +36,7 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.errors.LeaderNotAvailableException;
 import org.apache.kafka.common.errors.RetriableException;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.message.DescribeGroupsRequestData;
 import org.apache.kafka.common.message.DescribeGroupsResponseData;
@@ -136,7 +137,7 @@ public final class SchemaStore {
     }
     try {
       return CompletableFuture.completedFuture(question.apply(log.state().registry()));
-    } catch (RegistryException _) {
+    } catch (RegistryException | TopicAuthorizationException _) {
       return log.catchUp().thenApplyAsync(_ -> question.apply(known()));
     }
   }
@@ -149,7 +150,7 @@ public final class SchemaStore {
           log.loaded().join();
           try {
             return question.apply(log.state().registry());
-          } catch (RegistryException _) {
+          } catch (RegistryException | TopicAuthorizationException _) {
             log.catchUp().join();
             return question.apply(log.state().registry());
           }
@@ -184,10 +185,12 @@ public final class SchemaStore {
    */
   public CompletionStage<SchemaVersion> register(
       Caller caller, String subject, Registration.Sent sent) {
-    SubjectRights.require(caller, AclOperation.WRITE, subject);
-    SubjectRights.requireReferred(caller, sent.content());
-    return changeUnlessKnown(registry ->
-        withRoom(registry.textLength(), new Registration(registry).register(subject, sent)));
+    return changeUnlessKnown(registry -> {
+      SubjectRights rights = new SubjectRights(caller, registry);
+      rights.require(AclOperation.WRITE, subject, sent.content());
+      rights.requireReferred(subject, sent.content());
+      return withRoom(registry.textLength(), new Registration(registry).register(subject, sent));
+    });
   }
 
   /** Every node has all schemas in its heap. */
