@@ -39,13 +39,17 @@ public final class Registration {
     /** Reads a body; what it does not have is as if it were null. */
     public static Sent of(JsonNode body, boolean normalize) {
       SchemaContent content = RecordFormat.content(body);
-      if (content.text().isBlank()) {
-        throw new RegistryException(
-            RegistryException.INVALID_SCHEMA, "Empty schema: the body lacks the field schema");
+      if (content.text().isBlank() && content.metadata() == null && content.ruleSet() == null) {
+        throw emptySchema();
       }
       return new Sent(
           content, body.path("id").asInt(-1), body.path("version").asInt(-1), normalize);
     }
+  }
+
+  private static RegistryException emptySchema() {
+    return new RegistryException(
+        RegistryException.INVALID_SCHEMA, "Empty schema: the body lacks the field schema");
   }
 
   /** Puts a schema into a subject, unless it has it. The version is the result. */
@@ -59,7 +63,7 @@ public final class Registration {
               .formatted(subject));
     }
     SchemaContent content = resolved(subject, sent.content());
-    ParsedSchema parsed = schemas.parse(content, !isImport);
+    ParsedSchema parsed = schemas.parse(content, false);
     boolean normalizes = normalizes(subject, sent);
     // An import keeps its text, and with that its GUID.
     String text =
@@ -73,6 +77,7 @@ public final class Registration {
     }
 
     if (!isImport) {
+      validate(subject, content, parsed);
       List<String> reasons =
           incompatibilities(subject, complete, parsed, registry.versions(subject, false));
       if (!reasons.isEmpty()) {
@@ -238,24 +243,38 @@ public final class Registration {
 
   /** Why a subject would not take a schema as its next version; empty if it would. */
   public List<String> incompatibilities(String subject, Sent sent) {
-    return incompatibilities(
-        subject,
-        complete(subject, sent.content(), ""),
-        parseNew(subject, sent),
-        registry.versions(subject, false));
+    return incompatibilities(subject, sent, registry.versions(subject, false));
   }
 
   /** The same, looking only at one version. */
   public List<String> incompatibilities(SchemaVersion version, Sent sent) {
-    return incompatibilities(
-        version.subject(),
-        complete(version.subject(), sent.content(), ""),
-        parseNew(version.subject(), sent),
-        List.of(version));
+    return incompatibilities(version.subject(), sent, List.of(version));
   }
 
-  private ParsedSchema parseNew(String subject, Sent sent) {
-    return schemas.parse(resolved(subject, sent.content()), true);
+  private List<String> incompatibilities(String subject, Sent sent, List<SchemaVersion> versions) {
+    SchemaContent content = resolved(subject, sent.content());
+    ParsedSchema parsed = schemas.parse(content, false);
+    validate(subject, content, parsed);
+    return incompatibilities(subject, complete(subject, content, ""), parsed, versions);
+  }
+
+  /** Applies the strict checks, unless the subject has had this schema, as after an import. */
+  private void validate(String subject, SchemaContent content, ParsedSchema parsed) {
+    if (!SubjectConfig.of(registry, subject).validatesNewSchemas()) {
+      return;
+    }
+    try {
+      var _ = schemas.parse(content, true);
+    } catch (RegistryException invalid) {
+      String normalized = parsed.normalized();
+      if (registry.versions(subject, true).stream()
+          .noneMatch(each -> isSame(each.content(), content, parsed, normalized))) {
+        throw new RegistryException(
+            invalid.code(),
+            invalid.getMessage()
+                + ". Correct the schema, or set validateNewSchemas to false with PUT /config");
+      }
+    }
   }
 
   private List<String> incompatibilities(
@@ -298,8 +317,17 @@ public final class Registration {
     return reasons.size() > REASONS_MAX ? reasons.subList(0, REASONS_MAX) : reasons;
   }
 
-  /** References to the newest version say which that is. */
+  /**
+   * Replaces references to the latest version by its number. A request with only metadata or rules
+   * gets the schema of the subject's latest version.
+   */
   private SchemaContent resolved(String subject, SchemaContent content) {
+    if (content.text().isBlank()) {
+      SchemaContent latest =
+          registry.latest(subject).orElseThrow(Registration::emptySchema).content();
+      return new SchemaContent(
+          latest.type(), latest.text(), latest.references(), content.metadata(), content.ruleSet());
+    }
     return new SchemaContent(
         content.type(),
         content.text(),

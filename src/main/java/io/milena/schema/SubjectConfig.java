@@ -21,27 +21,20 @@ public record SubjectConfig(ObjectNode json) {
   static final String LEVEL = "compatibilityLevel";
 
   private static final String POLICY = "compatibilityPolicy";
+  private static final String VALIDATE_NEW = "validateNewSchemas";
 
   private static final Map<String, JsonNodeType> FIELDS =
-      Map.of(
-          LEVEL,
-          JsonNodeType.STRING,
-          POLICY,
-          JsonNodeType.STRING,
-          "compatibilityGroup",
-          JsonNodeType.STRING,
-          "alias",
-          JsonNodeType.STRING,
-          "normalize",
-          JsonNodeType.BOOLEAN,
-          "defaultMetadata",
-          JsonNodeType.OBJECT,
-          "overrideMetadata",
-          JsonNodeType.OBJECT,
-          "defaultRuleSet",
-          JsonNodeType.OBJECT,
-          "overrideRuleSet",
-          JsonNodeType.OBJECT);
+      Map.ofEntries(
+          Map.entry(LEVEL, JsonNodeType.STRING),
+          Map.entry(POLICY, JsonNodeType.STRING),
+          Map.entry("compatibilityGroup", JsonNodeType.STRING),
+          Map.entry("alias", JsonNodeType.STRING),
+          Map.entry("normalize", JsonNodeType.BOOLEAN),
+          Map.entry(VALIDATE_NEW, JsonNodeType.BOOLEAN),
+          Map.entry("defaultMetadata", JsonNodeType.OBJECT),
+          Map.entry("overrideMetadata", JsonNodeType.OBJECT),
+          Map.entry("defaultRuleSet", JsonNodeType.OBJECT),
+          Map.entry("overrideRuleSet", JsonNodeType.OBJECT));
 
   /** Those that a subject itself has. */
   public static Optional<SubjectConfig> own(Registry registry, String subject) {
@@ -63,6 +56,20 @@ public record SubjectConfig(ObjectNode json) {
    * @throws RegistryException for a wrong value
    */
   public static SubjectConfig sent(JsonNode body) {
+    body.forEachEntry((name, value) -> {
+      JsonNodeType type = FIELDS.get(name);
+      if (type != null && !value.isNull() && value.getNodeType() != type) {
+        throw new RegistryException(
+            RegistryException.INVALID_COMPATIBILITY,
+            "Invalid setting %s: its JSON type must be %s".formatted(name, type));
+      }
+    });
+    if (body.path("validateFields").asBoolean()) {
+      throw new RegistryException(
+          RegistryException.INVALID_COMPATIBILITY,
+          "validateFields is not supported: this registry does not check reserved field names;"
+              + " remove the setting");
+    }
     ObjectNode json = known(body).json.without(LEVEL);
     if (body.hasNonNull("compatibility") || json.isEmpty()) {
       String name = body.path("compatibility").asText();
@@ -107,6 +114,10 @@ public record SubjectConfig(ObjectNode json) {
 
   boolean isLenient() {
     return json.path(POLICY).asText().equals("LENIENT");
+  }
+
+  boolean validatesNewSchemas() {
+    return json.path(VALIDATE_NEW).asBoolean(true);
   }
 
   boolean normalizes() {

@@ -148,6 +148,54 @@ class RegistryTest {
     assertThat(register(OPTIONAL).content().metadata()).isEqualTo(content.metadata());
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      textBlock =
+          """
+          {'type':'record','name':'A','namespace':'my-db.shop','fields':[]}                 | my-db.shop.A
+          {'type':'record','name':'A','fields':[{'name':'a','type':'string','default':null}]} | A
+          """)
+  void anImportedSchemaCanBeRegisteredAgainAndReferredTo(String lax, String name) {
+    write(new Administration(registry).setMode(Subjects.ALL, "IMPORT", false));
+    register("s", lax, "'id':7,'version':1");
+    write(new Administration(registry).setMode(Subjects.ALL, "READWRITE", false));
+    assertThat(register("s", lax, "").id()).isEqualTo(7);
+    assertThat(new Registration(registry).incompatibilities("s", sent(lax.replace('\'', '"'))))
+        .isEmpty();
+    String referring = fields("{'name':'a','type':'%s'}".formatted(name));
+    assertThat(
+            register("r", referring, "'references':[{'name':'a','subject':'s','version':1}]").id())
+        .isEqualTo(8);
+
+    assertThatThrownBy(() -> register("t", lax, "")).hasMessageContaining("validateNewSchemas");
+    configure("t", "{'validateNewSchemas':false}");
+    assertThat(register("t", lax, "").version()).isEqualTo(1);
+  }
+
+  @Test
+  void metadataAloneCreatesAVersionWithTheLatestSchema() {
+    Registration.Sent metadata =
+        Registration.Sent.of(json("{'metadata':{'properties':{'owner':'ana'}}}"), false);
+    assertThatThrownBy(() -> new Registration(registry).register("s", metadata))
+        .hasMessageContaining("Empty schema");
+    SchemaVersion first = register("s", "{'type':'string'}", "'schemaType':'JSON'");
+    SchemaVersion second = write(new Registration(registry).register("s", metadata));
+    assertThat(second.version()).isEqualTo(2);
+    assertThat(second.content().hasSameText(first.content())).isTrue();
+    assertThat(second.content().metadata()).isEqualTo(metadata.content().metadata());
+    assertThat(new Registration(registry).register("s", metadata).changes()).isEmpty();
+  }
+
+  @Test
+  void aSettingThatWouldHaveNoEffectIsRejected() {
+    assertThatThrownBy(() -> configure("s", "{'compatibility':'FULL','validateFields':true}"))
+        .hasMessageContaining("not supported");
+    assertThatThrownBy(() -> configure("s", "{'compatibility':'FULL','normalize':'true'}"))
+        .hasMessageContaining("BOOLEAN");
+  }
+
   @Test
   void allSubjectsAreReadOnlyWhateverTheirOwnModeIs() {
     write(new Administration(registry).setMode("s", "READWRITE", false));

@@ -10,6 +10,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.avro.AvroRuntimeException;
 import org.apache.avro.NameValidator;
 import org.apache.avro.Schema;
@@ -25,8 +26,18 @@ public record AvroSchema(Schema schema, String text) implements ParsedSchema {
   @SuppressWarnings("deprecation") // Nothing else writes a schema without what it refers to.
   static AvroSchema parse(String text, List<Referred> referred, boolean isNew)
       throws InvalidSchemaException {
+    // The referenced schemas may have been imported with names that the specification forbids.
+    AtomicBoolean checksNames = new AtomicBoolean();
     Schema.Parser parser =
-        new Schema.Parser(isNew ? NameValidator.STRICT_VALIDATOR : NameValidator.NO_VALIDATION);
+        new Schema.Parser(
+            new NameValidator() {
+              @Override
+              public Result validate(String name) {
+                return checksNames.get()
+                    ? NameValidator.STRICT_VALIDATOR.validate(name)
+                    : NameValidator.OK;
+              }
+            });
     parser.setValidateDefaults(false);
     try {
       for (Referred each : referred) {
@@ -34,6 +45,7 @@ public record AvroSchema(Schema schema, String text) implements ParsedSchema {
       }
       List<Schema> known = new ArrayList<>(parser.getTypes().values());
 
+      checksNames.set(isNew);
       Schema schema = parser.parse(withShortNames(text));
       if (isNew) {
         Map<String, Schema> own = new HashMap<>(parser.getTypes());
