@@ -50,7 +50,7 @@ public final class BoundedPatterns implements RegularExpressionFactory {
     long own = spelt.length() > SIZE_MAX ? spelt.length() : size(spelt);
     if (size.addAndGet(own) > SIZE_MAX) {
       size.addAndGet(-own);
-      throw new UndecidedException("its patterns are too large: say maxLength in place of {n,m}");
+      throw new UndecidedException("its patterns are too large: use maxLength instead of {n,m}");
     }
     try {
       Pattern pattern = Pattern.compile(spelt);

@@ -45,7 +45,7 @@ public final class SchemaResources {
           "dependencies");
 
   /** Keywords whose value is a subschema or an array of subschemas. */
-  private static final Set<String> SCHEMAS =
+  public static final Set<String> SCHEMAS =
       Set.of(
           "items",
           "additionalItems",

@@ -28,25 +28,6 @@ public record JsonSchema(JsonNode root, String text, List<JsonSchema.Document> r
   private static final Set<String> MAPS =
       Set.of("properties", "patternProperties", "definitions", "$defs", "dependentSchemas");
 
-  /** Keywords whose values are schemas, or lists of them. */
-  private static final Set<String> SCHEMAS =
-      Set.of(
-          "items",
-          "additionalItems",
-          "prefixItems",
-          "contains",
-          "additionalProperties",
-          "propertyNames",
-          "not",
-          "if",
-          "then",
-          "else",
-          "allOf",
-          "anyOf",
-          "oneOf",
-          "unevaluatedItems",
-          "unevaluatedProperties");
-
   /**
    * A schema that others refer to.
    *
@@ -126,7 +107,7 @@ public record JsonSchema(JsonNode root, String text, List<JsonSchema.Document> r
         for (Map.Entry<String, JsonNode> each : value.properties()) {
           check(each.getValue(), place + "/" + each.getKey());
         }
-      } else if (SCHEMAS.contains(keyword)) {
+      } else if (SchemaResources.SCHEMAS.contains(keyword)) {
         for (int i = 0; value.isArray() && i < value.size(); i++) {
           check(value.get(i), place + "/" + i);
         }

@@ -103,7 +103,7 @@ final class ProtobufComparison {
         if (reader.own.contains(name) || reader.isEntry(name)) {
           compareMessages(name, name);
         } else {
-          differ("the message %s is gone".formatted(name.substring(1)));
+          differ("the message %s was removed".formatted(name.substring(1)));
         }
       }
     } catch (StackOverflowError _) {
