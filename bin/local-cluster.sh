@@ -102,7 +102,7 @@ nth_address() {  # nth_address HOST:PORT N: N-1 ports further; off and auto stay
 known_first() {  # where the first node listens, by what the settings of any node say
   local i address
   for ((i = 1; i <= nodes; i++)); do
-    address=$(sed -n 's|^listeners = "[A-Z_]*://\(.*:[0-9]*\)"$|\1|p' "$data/node-$i/milena.conf" 2> /dev/null || true)
+    address=$(sed -n 's|^listeners = "[^:]*://\(.*:[0-9]*\)"$|\1|p' "$data/node-$i/milena.conf" 2> /dev/null || true)
     if [[ -n $address ]]; then nth_address "$address" $((2 - i)); return; fi
   done
   echo 127.0.0.1:9092

@@ -18,6 +18,7 @@ import io.milena.cli.records.ProduceCommand;
 import io.milena.cli.topics.TopicsCommand;
 import io.milena.cli.transactions.TransactionsCommand;
 import io.milena.cli.users.UsersCommand;
+import io.milena.common.ProcessLocale;
 import java.io.PrintWriter;
 import java.util.Arrays;
 import java.util.List;
@@ -96,6 +97,7 @@ public final class Main {
   private boolean isDebug;
 
   public static void main(String[] args) {
+    ProcessLocale.useEnglish();
     logging(isDebug(args));
     System.exit(commandLine(isDebug(args)).execute(ours(args)));
   }

@@ -1,12 +1,11 @@
 package io.milena.files;
 
 import java.io.IOException;
-import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
  * What an operation on a file lacked. Nothing is broken then: it works again once there is more, or
- * less is asked for. Java has no exceptions for these, only the C library's messages.
+ * less is asked for.
  */
 public enum Shortage {
   /** The device, or the quota of the user, has no space left, or no inode. */
@@ -39,15 +38,16 @@ public enum Shortage {
 
   /** What was lacking when this failed; null when something else went wrong. */
   public static @Nullable Shortage of(IOException failure) {
-    String message = String.valueOf(failure.getMessage()).toLowerCase(Locale.ROOT);
-    if (message.contains("no space left") || message.contains("quota exceeded")) {
-      return SPACE;
+    // The JDK, not the C library, supplies this text when mmap fails with ENOMEM.
+    if (String.valueOf(failure.getMessage()).contains("Map failed")) {
+      return MEMORY;
     }
-    if (message.contains("too many open files")) {
-      return message.contains("in system") ? FILES_OF_MACHINE : FILES;
-    }
-    return message.contains("cannot allocate memory") || message.contains("map failed")
-        ? MEMORY
-        : null;
+    return switch (OsError.of(failure)) {
+      case ENOSPC, EDQUOT -> SPACE;
+      case EMFILE -> FILES;
+      case ENFILE -> FILES_OF_MACHINE;
+      case ENOMEM -> MEMORY;
+      case null, default -> null;
+    };
   }
 }

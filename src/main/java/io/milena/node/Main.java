@@ -1,5 +1,7 @@
 package io.milena.node;
 
+import io.milena.common.ProcessLocale;
+import io.milena.files.OsError;
 import io.milena.node.joining.FirstStart;
 import io.milena.node.settings.NodeConfig;
 import io.milena.node.settings.StartOptions;
@@ -28,7 +30,9 @@ public final class Main {
    */
   public static void main(String[] arguments) {
     long startNanos = System.nanoTime();
+    ProcessLocale.useEnglish();
     NodeLogging.use();
+    OsError.preload();
     // Names of nodes that are just being made are looked up again after a second, not after ten.
     Security.setProperty("networkaddress.cache.negative.ttl", "1");
     // Kafka's code hands a key in PEM to the JDK by a key store, which encrypts and decrypts it in

@@ -1,5 +1,6 @@
 package io.milena.node;
 
+import io.milena.files.OsError;
 import io.milena.node.settings.ClusterSettings;
 import io.milena.node.settings.HostPort;
 import io.milena.node.settings.KafkaListener;
@@ -92,7 +93,7 @@ final class PortCheck {
       purposes.put(address, purpose);
     } catch (BindException failure) {
       String reason = String.valueOf(failure.getMessage());
-      boolean isInUse = reason.contains("in use");
+      boolean isInUse = OsError.of(failure) == OsError.EADDRINUSE;
       String where = address.host().isEmpty() ? "port " + address.port() : address.toString();
       refused.add(
           new Refused(

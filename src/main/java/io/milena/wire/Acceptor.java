@@ -1,6 +1,7 @@
 package io.milena.wire;
 
 import io.milena.files.OpenFiles;
+import io.milena.files.OsError;
 import io.milena.files.Shortage;
 import java.io.IOException;
 import java.net.BindException;
@@ -75,7 +76,7 @@ final class Acceptor implements Runnable {
     String text = cause.getMessage() == null ? "" : cause.getMessage();
     BindException failure =
         new BindException(
-            text.contains("in use")
+            OsError.of(cause) == OsError.EADDRINUSE
                 ? "Kafka port %s is in use by another process: stop it or choose another with --kafka HOST:PORT"
                     .formatted(address)
                 : "Cannot listen on %s (%s): choose another address with --kafka HOST:PORT"

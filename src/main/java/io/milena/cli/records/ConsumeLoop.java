@@ -4,6 +4,7 @@ import io.milena.cli.CliException;
 import io.milena.cli.Connection;
 import io.milena.cli.ExitCode;
 import io.milena.cli.cluster.Leaderless;
+import io.milena.files.OsError;
 import io.milena.notation.StartOffset;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -216,8 +217,7 @@ final class ConsumeLoop {
       }
       out.flush();
     } catch (IOException e) {
-      String message = String.valueOf(e.getMessage());
-      if (message.contains("Broken pipe")) {
+      if (OsError.of(e) == OsError.EPIPE) {
         throw new ReaderGone(e);
       }
       throw e;

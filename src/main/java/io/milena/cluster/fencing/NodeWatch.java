@@ -1,5 +1,6 @@
 package io.milena.cluster.fencing;
 
+import io.milena.files.OsError;
 import io.milena.metadata.command.MetadataService.MetadataListener;
 import io.milena.metadata.image.MetadataDelta;
 import io.milena.metadata.image.MetadataImage;
@@ -163,7 +164,7 @@ public final class NodeWatch implements MetadataListener, AutoCloseable {
   }
 
   private static boolean isRefused(ConnectException failure) {
-    return String.valueOf(failure.getMessage()).contains("refused");
+    return OsError.of(failure) == OsError.ECONNREFUSED;
   }
 
   private static void pause(long millis) {

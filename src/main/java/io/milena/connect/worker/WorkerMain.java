@@ -2,9 +2,11 @@ package io.milena.connect.worker;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.milena.common.ProcessLocale;
 import io.milena.connect.converters.ClusterRegistry;
 import io.milena.connect.dryrun.Workplace;
 import io.milena.files.AtomicFileWriter;
+import io.milena.files.OsError;
 import io.milena.pipeline.Causes;
 import io.milena.pipeline.WorkerDirectory;
 import io.milena.pipeline.WorkerGroup;
@@ -49,7 +51,17 @@ public final class WorkerMain {
 
   private WorkerMain() {}
 
+  private static boolean isPortInUse(Throwable failure) {
+    for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+      if (cause instanceof IOException io && OsError.of(io) == OsError.EADDRINUSE) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   public static void main(String[] arguments) {
+    ProcessLocale.useEnglish();
     WorkerDirectory directory = new WorkerDirectory(Path.of(arguments[0]));
     Troubles troubles = new Troubles();
     WorkerLogs.open(directory, troubles, Boolean.getBoolean("milena.debug"));
@@ -62,7 +74,7 @@ public final class WorkerMain {
       System.err.println(
           "milena: the worker cannot start: "
               + cause
-              + (cause.contains("already in use") ? ": name another port with --listen" : ""));
+              + (isPortInUse(failure) ? ": name another port with --listen" : ""));
       System.exit(failure instanceof ConfigException ? EXIT_USAGE : EXIT_FAILURE);
     }
   }
