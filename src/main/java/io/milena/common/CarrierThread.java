@@ -1,53 +1,43 @@
 package io.milena.common;
 
-import java.util.ArrayDeque;
-
 /**
- * A thread that carries the actors it talks to: work that an actor's mailbox hands to an executor
- * runs here at once, on the stack of the sender, instead of on another thread. The hand-over
- * between threads is most of what an actor costs (10 to 14 of 25 CPU seconds per million small
- * requests, architecture.md section 4). Work that such work causes waits until the first is done,
- * so stacks stay flat and an actor never runs inside another.
+ * A thread that runs the mailboxes of the actors to which it sends messages. Passing work to
+ * another thread accounts for most of the cost of an actor (10 to 14 of 25 CPU seconds per million
+ * small requests; see "Network" in docs/architecture.md).
  */
 public class CarrierThread extends Thread {
 
-  private final ArrayDeque<Runnable> deferred = new ArrayDeque<>();
-  private boolean carrying;
+  private boolean isCarrying;
 
   public CarrierThread(Runnable task, String name) {
     this(task, name, 0);
   }
 
   /**
-   * @param stackBytes size of its stack, of which it takes what it uses; 0 for the usual one
+   * @param stackBytes the maximum size of its stack; 0 for the default
    */
   public CarrierThread(Runnable task, String name, long stackBytes) {
     super(null, task, name, stackBytes, false);
   }
 
   /**
-   * Runs a task now, or, when called from within such a task, right after it. Only this thread may
-   * call it.
+   * Runs a task that may block on a disk. Only this thread may call this method. An event loop
+   * overrides it to run the task after its current step (see {@link LoopThreads}).
+   *
+   * @return false if the caller must run the task on another thread. That is the case within a
+   *     carried task: an actor must not run inside another, and it must not wait for one that may
+   *     block.
    */
-  public final void carry(Runnable task) {
-    if (carrying) {
-      deferred.add(task);
-      return;
+  public boolean carry(Runnable task) {
+    if (isCarrying) {
+      return false;
     }
-    carrying = true;
-    Throwable failure = null;
-    for (Runnable next = task; next != null; next = deferred.poll()) {
-      try {
-        next.run();
-      } catch (RuntimeException | Error thrown) {
-        failure = thrown;
-      }
+    isCarrying = true;
+    try {
+      task.run();
+    } finally {
+      isCarrying = false;
     }
-    carrying = false;
-    switch (failure) {
-      case Error error -> throw error;
-      case RuntimeException exception -> throw exception;
-      case null, default -> {}
-    }
+    return true;
   }
 }

@@ -166,8 +166,9 @@ final class PublishedView implements LogView {
     for (int i = first; i <= last; i++) {
       bytes += sizeBytes(i);
     }
-    bytes -= Math.max(0, estimate(first, from));
-    if (bound < endOffset(last)) {
+    bytes -= estimate(first, from);
+    // Without an index the bound's position is unknown, and too low an estimate delays readers.
+    if (bound < endOffset(last) && offsetsInHeap(last) != null) {
       bytes -= sizeBytes(last) - estimate(last, bound);
     }
     return Math.max(1, bytes);
@@ -176,17 +177,16 @@ final class PublishedView implements LogView {
   /** Position of an offset from what is in memory: the nearest hint or index entry below it. */
   private int estimate(int i, long offset) {
     Segment segment = segments[i];
-    int position = 0;
-    try {
-      SegmentIndex offsets = i == segments.length - 1 ? activeOffsets : segment.offsetIndex();
-      int entry = offsets.floorByOffset(offset - segment.baseOffset());
-      position = entry < 0 ? 0 : Math.min(offsets.position(entry), sizeBytes(i));
-    } catch (IOException e) {
-      // An estimate without the index: the reader meets the failure when it reads.
-      position = 0;
-    }
+    SegmentIndex offsets = offsetsInHeap(i);
+    int entry = offsets == null ? -1 : offsets.floorByOffset(offset - segment.baseOffset());
+    int position =
+        offsets == null || entry < 0 ? 0 : Math.clamp(offsets.position(entry), 0, sizeBytes(i));
     PositionHints.Hint hint = segment.hints().floor(offset, sizeBytes(i));
     return hint == null ? position : Math.max(position, hint.position());
+  }
+
+  private @Nullable SegmentIndex offsetsInHeap(int i) {
+    return i == segments.length - 1 ? activeOffsets : segments[i].offsetIndexIfInHeap();
   }
 
   @Override

@@ -1,9 +1,7 @@
 package io.milena.node;
 
-import java.util.concurrent.LinkedBlockingQueue;
+import io.milena.common.ElasticExecutor;
 import java.util.concurrent.ThreadFactory;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -13,16 +11,15 @@ import org.slf4j.LoggerFactory;
  * Where the process gets no further thread those that are there do the work, and where there is
  * none whoever asks for it: a log that is never closed would hold up a node's stop for ever.
  */
-final class DiskThreads extends ThreadPoolExecutor {
+final class DiskThreads extends ElasticExecutor {
 
   private static final Logger LOG = LoggerFactory.getLogger(DiskThreads.class);
-
-  private static final int IDLE_SECONDS = 10;
 
   private final AtomicBoolean isShort = new AtomicBoolean();
 
   DiskThreads(int threads, ThreadFactory factory) {
-    super(threads, threads, IDLE_SECONDS, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), factory);
+    super(threads, factory);
+    setElastic(false);
     allowCoreThreadTimeOut(true);
   }
 

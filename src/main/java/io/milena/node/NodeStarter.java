@@ -63,7 +63,6 @@ import io.milena.node.settings.SaslSettings;
 import io.milena.node.settings.StartupException;
 import io.milena.node.settings.StaticConfig;
 import io.milena.node.settings.TransactionSettings;
-import io.milena.replication.actor.FlushRounds;
 import io.milena.replication.actor.InSyncProposals;
 import io.milena.replication.actor.LocalReplicas;
 import io.milena.replication.actor.LogDirectories;
@@ -417,6 +416,7 @@ final class NodeStarter {
 
   private void serve(ActorSystem<Void> system, Services services, KafkaServer server) {
     LogRecovery.run(services.replicas(), data, starting);
+    threads.onLogsRecovered();
     services.producerIds().exclude(services.replicas().unallocatedProducerIds());
     // Not before: what a group appends must find the mark of the last clean stop removed.
     spawn(system, services.groups().behavior(), "groups");
@@ -540,7 +540,7 @@ final class NodeStarter {
             clock,
             threads.openers(),
             threads.io(),
-            new FlushRounds(threads.flushers()));
+            threads.flushers());
     replicas.start(
         new LocalReplicas.Spawner() {
           @Override

@@ -1,11 +1,9 @@
 package io.milena.node;
 
 import io.milena.common.CarrierThread;
+import io.milena.common.ElasticExecutor;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadFactory;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
@@ -18,7 +16,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  * @param openers open and recover logs
  * @param flushers flush logs in fsync mode
  */
-record NodeThreads(ExecutorService io, ThreadPoolExecutor openers, ExecutorService flushers) {
+record NodeThreads(ExecutorService io, ElasticExecutor openers, ExecutorService flushers) {
 
   /** That work with disks side by side, on each of the two kinds of work. */
   private static final int DISK_THREADS = 16;
@@ -27,16 +25,21 @@ record NodeThreads(ExecutorService io, ThreadPoolExecutor openers, ExecutorServi
    * @param openers how many logs are opened at a time
    */
   static NodeThreads of(int openers) {
-    return new NodeThreads(
-        new DiskThreads(DISK_THREADS, carriers("milena-io")),
-        new ThreadPoolExecutor(
-            openers,
-            openers,
-            0,
-            TimeUnit.SECONDS,
-            new LinkedBlockingQueue<>(),
-            Thread.ofPlatform().daemon().name("milena-open-", 0).factory()),
-        new DiskThreads(DISK_THREADS, carriers("milena-flush")));
+    ElasticExecutor opening =
+        new ElasticExecutor(
+            openers, Thread.ofPlatform().daemon().name("milena-open-", 0).factory());
+    opening.setElastic(false);
+    DiskThreads flushing = new DiskThreads(DISK_THREADS, carriers("milena-flush"));
+    flushing.setElastic(true);
+    return new NodeThreads(new DiskThreads(DISK_THREADS, carriers("milena-io")), opening, flushing);
+  }
+
+  /**
+   * Keeps a log that opens slowly from delaying others from now on. During the startup, {@code
+   * num.recovery.threads.per.data.dir} is a strict limit, because recovery is expected to be slow.
+   */
+  void onLogsRecovered() {
+    openers.setElastic(true);
   }
 
   /**
@@ -53,10 +56,7 @@ record NodeThreads(ExecutorService io, ThreadPoolExecutor openers, ExecutorServi
 
   /** Opens another number of logs at a time from now on. */
   void resizeOpeners(int threads) {
-    // Neither may ever be above the other.
-    openers.setMaximumPoolSize(Math.max(threads, openers.getCorePoolSize()));
-    openers.setCorePoolSize(threads);
-    openers.setMaximumPoolSize(threads);
+    openers.resize(threads);
   }
 
   /** Ends them once they have done what they were given. Returns at once. */

@@ -1,5 +1,6 @@
 package io.milena.wire;
 
+import io.milena.common.DiskTasks;
 import io.milena.security.Authorizer;
 import io.milena.security.PrincipalPlugin;
 import io.milena.wire.handler.ApiHandler;
@@ -24,6 +25,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.channels.SelectionKey;
+import java.nio.channels.SocketChannel;
 import java.util.ArrayDeque;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -78,6 +80,9 @@ final class Connection {
    */
   private static final long REFUSED_MS = 100;
 
+  /** How long a shared connection waits for a blocked send before it is closed. */
+  private static final long BLOCKED_SEND_MS_MAX = 100;
+
   private static final Logger log = LoggerFactory.getLogger("io.milena.wire");
 
   final NetworkLoop loop;
@@ -111,6 +116,12 @@ final class Connection {
   private final ArrayDeque<InFlightRequest<?>> inFlight = new ArrayDeque<>();
   private final FrameReader frames;
   private final OutputQueue output = new OutputQueue();
+
+  /**
+   * The disk task that is sending file regions, or null. Until it completes with the number of
+   * bytes written, the transport and the output queue belong to it.
+   */
+  private @Nullable CompletableFuture<Long> sending;
 
   /** What a handler has left for the next requests. */
   ConnectionContext.@Nullable Attachment attachment;
@@ -219,12 +230,16 @@ final class Connection {
         close();
         return;
       }
+      if (sending != null) {
+        key.interestOps(0);
+        return;
+      }
       int pending = transport.hasPendingReads() ? SelectionKey.OP_READ : 0;
       int ready = (key.readyOps() | pending) & key.interestOps();
       if ((ready & SelectionKey.OP_WRITE) != 0) {
         onWritable();
       }
-      if ((ready & SelectionKey.OP_READ) != 0 && !closed) {
+      if ((ready & SelectionKey.OP_READ) != 0 && !closed && sending == null) {
         onReadable();
       }
     } catch (IOException e) {
@@ -260,7 +275,6 @@ final class Connection {
     loop.metrics.bytesIn.add(count);
     lastActiveNanos = loop.nowNanos();
     serve();
-    loop.renewReadBufferIfKept();
     flush();
     updateInterest();
   }
@@ -303,7 +317,7 @@ final class Connection {
   }
 
   private boolean mayStart(short apiId) {
-    if (draining || !output.isEmpty() || throttle.holds(apiId)) {
+    if (draining || hasOutput() || throttle.holds(apiId)) {
       return false;
     }
     if (!loop.isServing() && !loop.dispatcher.isServedAtStart(apiId) && !isLogin(apiId)) {
@@ -509,9 +523,12 @@ final class Connection {
     }
   }
 
-  /** Whether the answer is likely not to be known at once, so that a copy keeps less memory. */
+  /** Returns whether a request is likely to outlast this round, so that a copy saves memory. */
   private boolean mayWait(ApiKeys api, int sizeBytes) {
-    return api != ApiKeys.PRODUCE || (lastProduceWaited && sizeBytes < COPY_BYTES_MAX);
+    boolean producesWait =
+        lastProduceWaited
+            || (inFlight.peekFirst() instanceof Request first && first.round != loop.round());
+    return api != ApiKeys.PRODUCE || (producesWait && sizeBytes < COPY_BYTES_MAX);
   }
 
   private void start(
@@ -522,9 +539,6 @@ final class Connection {
       @Nullable PooledBuffer views) {
     Request request = new Request(this, header, body, sizeBytes);
     request.start(handler, views);
-    if (header.apiKey() == ApiKeys.PRODUCE) {
-      lastProduceWaited = !request.complete;
-    }
     started(request);
   }
 
@@ -566,7 +580,6 @@ final class Connection {
       answerCompleted();
       if (!closed) {
         serve();
-        loop.renewReadBufferIfKept();
       }
       flush();
       updateInterest();
@@ -580,7 +593,7 @@ final class Connection {
   }
 
   private void answerCompleted() {
-    while (!closed && output.isEmpty()) {
+    while (!closed && !hasOutput()) {
       InFlightRequest<?> first = inFlight.peekFirst();
       if (first == null || !first.complete) {
         return;
@@ -656,6 +669,9 @@ final class Connection {
 
   private void answer(Request request) throws IOException {
     loop.metrics.countAnswer(request.header.apiKey(), loop.nanosSince(request.readNanos));
+    if (request.isProduce()) {
+      lastProduceWaited = request.round != loop.round();
+    }
     Throwable failure = request.failure;
     ApiMessage response = request.response;
     if (failure != null) {
@@ -745,17 +761,84 @@ final class Connection {
     if (!transport.flush()) {
       return;
     }
-    long written = output.writeTo(transport);
+    long written = output.writeMemoryTo(transport);
+    if (output.startsWithRegion()) {
+      loop.metrics.bytesOut.add(written);
+      sendRegions(written == 0);
+    } else {
+      onWritten(written, true);
+    }
+  }
+
+  /**
+   * @param wasWritable whether the selector had reported that the socket has room
+   */
+  private void onWritten(long written, boolean wasWritable) {
     loop.metrics.bytesOut.add(written);
     if (written > 0 || output.isEmpty()) {
       lastActiveNanos = loop.nowNanos();
       stalledWrites = 0;
-    } else if (++stalledWrites > STALLED_WRITES_MAX) {
+    } else if (wasWritable && ++stalledWrites > STALLED_WRITES_MAX) {
       closeWithWarning("an answer cannot be sent whole: its file is shorter than it was");
       return;
     }
-    if (output.isEmpty()) {
-      pump();
+    pump();
+  }
+
+  private boolean hasOutput() {
+    return sending != null || !output.isEmpty();
+  }
+
+  /** Sends the output queue, which starts with a file region, in a disk task. */
+  private void sendRegions(boolean wasWritable) {
+    CompletableFuture<Long> send = new CompletableFuture<>();
+    sending = send;
+    DiskTasks.run(() -> {
+      try {
+        send.complete(output.writeTo(transport));
+      } catch (IOException | RuntimeException | Error e) {
+        send.completeExceptionally(e);
+      }
+    });
+    // This runs after the disk task, unless that has blocked or has been passed to another thread.
+    loop.execute(() -> {
+      if (send.isDone()) {
+        onSent(send, wasWritable);
+        return;
+      }
+      send.whenCompleteAsync((_, _) -> onSent(send, wasWritable), loop);
+      if (attachment != null && attachment.isSharedByPartitions()) {
+        loop.schedule(BLOCKED_SEND_MS_MAX, () -> abortIfBlocked(send));
+      }
+    });
+  }
+
+  private void onSent(CompletableFuture<Long> send, boolean wasWritable) {
+    sending = null;
+    if (closed) {
+      return;
+    }
+    if (!send.isCompletedExceptionally()) {
+      onWritten(send.resultNow(), wasWritable);
+      return;
+    }
+    if (send.exceptionNow() instanceof IOException e) {
+      log.debug("Connection {} of {} ended: {}", id, peer, e.getMessage());
+    } else {
+      failed("sending records", send.exceptionNow());
+    }
+    close();
+  }
+
+  /** A response cannot be withdrawn once it has begun, but the peer can reconnect at once. */
+  private void abortIfBlocked(CompletableFuture<Long> send) {
+    if (!send.isDone() && !closed) {
+      closeWithWarning("sending records blocks on a slow disk, and other partitions must not wait");
+      try {
+        ((SocketChannel) key.channel()).shutdownOutput();
+      } catch (IOException e) {
+        log.debug("Connection {} of {} ended: {}", id, peer, e.getMessage());
+      }
     }
   }
 
@@ -769,10 +852,13 @@ final class Connection {
     }
     loop.metrics.bytesOut.add(loop.batch.flush(transport, output));
     lastActiveNanos = loop.nowNanos();
+    if (output.startsWithRegion()) {
+      sendRegions(false);
+    }
   }
 
   private void updateInterest() {
-    if (closed) {
+    if (closed || sending != null) {
       return;
     }
     boolean writes = !output.isEmpty() || transport.hasPendingWrites();
@@ -794,7 +880,7 @@ final class Connection {
       key.interestOps(wanted);
     }
     if (reads && transport.hasPendingReads()) {
-      loop.execute(() -> loop.turnTo(this));
+      loop.addReady(key);
     }
   }
 
@@ -844,13 +930,12 @@ final class Connection {
     throttle.end();
     loop.connectionClosed(this);
     key.cancel();
-    try {
-      transport.close();
-    } catch (IOException e) {
-      log.debug("Closing connection {} of {} failed", id, peer, e);
+    if (sending == null) {
+      closeTransport();
+    } else {
+      sending.whenComplete((_, _) -> closeTransport());
     }
     frames.drop();
-    output.clear();
     loop.batch.discard();
     if (attachment != null) {
       loop.runGuarded(attachment::connectionClosed);
@@ -861,5 +946,14 @@ final class Connection {
         request.releaseBytes();
       }
     }
+  }
+
+  private void closeTransport() {
+    try {
+      transport.close();
+    } catch (IOException e) {
+      log.debug("Closing connection {} of {} failed", id, peer, e);
+    }
+    output.clear();
   }
 }

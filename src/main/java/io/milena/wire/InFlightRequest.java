@@ -130,6 +130,11 @@ abstract sealed class InFlightRequest<R>
   }
 
   @Override
+  public final boolean isDiskSlow() {
+    return connection.loop.diskTasks.isDiskSlow();
+  }
+
+  @Override
   public final @Nullable Attachment attachment() {
     return connection.attachment;
   }

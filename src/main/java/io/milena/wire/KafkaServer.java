@@ -1,6 +1,7 @@
 package io.milena.wire;
 
 import io.milena.common.Clock;
+import io.milena.common.DiskTasks;
 import io.milena.files.FileBudget;
 import io.milena.quota.QuotaManager;
 import io.milena.quota.QuotaType;
@@ -105,6 +106,7 @@ public final class KafkaServer {
       throws IOException {
     KafkaServer server = new KafkaServer(config, guard.quotas(), clock);
     Dispatcher dispatcher = new Dispatcher(handlers, privateApis);
+    DiskTasks diskTasks = new DiskTasks(clock);
     try {
       for (int i = 0; i < config.networkThreads(); i++) {
         server.loops.add(
@@ -115,6 +117,7 @@ public final class KafkaServer {
                 guard,
                 peerSecurity,
                 server.handshakes,
+                diskTasks,
                 server.pool,
                 server.peerLog,
                 server.metrics,

@@ -1,7 +1,9 @@
 package io.milena.wire;
 
-import io.milena.common.CarrierThread;
 import io.milena.common.Clock;
+import io.milena.common.DiskTasks;
+import io.milena.common.LoopThreads;
+import io.milena.common.LoopThreads.ReplacedException;
 import io.milena.files.FileBudget;
 import io.milena.wire.handler.ConnectionContext.TimerTask;
 import io.milena.wire.transport.BufferPool;
@@ -17,7 +19,6 @@ import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
 import java.nio.channels.SocketChannel;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -37,6 +38,10 @@ import org.slf4j.LoggerFactory;
  * are handed to it, and keeps timers. A task handed over from the loop's own thread needs no
  * wake-up and runs before the thread waits for sockets again, after the connections that were ready
  * have been read; answers that become known by then go out with one write a connection.
+ *
+ * <p>A step of the loop must not access files. It passes such work to {@link DiskTasks#run}, and
+ * the loop runs it after the step. If that work blocks, another thread continues the loop (see
+ * {@link LoopThreads}), so all pending work is kept in fields and never in local variables.
  *
  * <p>The queue of tasks has no bound of its own. A task belongs to a connection, to a request under
  * way or to its timer, each of which has a few queued at most; so the queue is bounded by {@link
@@ -84,8 +89,15 @@ public final class NetworkLoop implements Executor {
   /** What connections to other nodes begin with. */
   final PeerSecurity peerSecurity;
 
+  final DiskTasks diskTasks;
+
+  /** Memory for TLS. It belongs to a thread, because disk tasks also encrypt. */
+  private static final ThreadLocal<TlsBuffers> TLS_BUFFERS =
+      ThreadLocal.withInitial(TlsBuffers::new);
+
   private final Clock clock;
-  private final LoopThread thread;
+  private final String name;
+  private final LoopThreads threads;
   private final Selector selector;
   private final Consumer<Connection> onClosed;
   private final ConcurrentLinkedQueue<Runnable> remoteTasks = new ConcurrentLinkedQueue<>();
@@ -100,10 +112,10 @@ public final class NetworkLoop implements Executor {
   private boolean isClosingStrangers;
   private final Set<PeerConnection> peers = new HashSet<>();
   private final CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
-  private ArrayList<Connection> dirty = new ArrayList<>();
-  private ArrayList<Connection> pumping = new ArrayList<>();
+  private final ArrayDeque<SelectionKey> readyKeys = new ArrayDeque<>();
+  private final Consumer<SelectionKey> addReadyKey = readyKeys::add;
+  private final ArrayDeque<Connection> dirty = new ArrayDeque<>();
   private PooledBuffer readBuffer;
-  private @Nullable TlsBuffers tlsBuffers;
   private long nowNanos;
   private boolean serving;
   private boolean draining;
@@ -121,6 +133,7 @@ public final class NetworkLoop implements Executor {
       Guard guard,
       PeerSecurity peerSecurity,
       Executor handshakes,
+      DiskTasks diskTasks,
       BufferPool pool,
       PeerLog peerLog,
       WireMetrics metrics,
@@ -142,17 +155,19 @@ public final class NetworkLoop implements Executor {
     this.readBuffer = pool.acquireUncharged(READ_BUFFER_BYTES);
     this.batch = new ResponseBatch(pool);
     this.nowNanos = clock.monotonicNanos();
-    this.thread = new LoopThread(this, "milena-network-" + index);
+    this.diskTasks = diskTasks;
+    this.name = "milena-network-" + index;
+    this.threads = new LoopThreads(name, this::run, this, diskTasks);
   }
 
   /** The loop whose thread this is; null on any other thread. */
   public static @Nullable NetworkLoop currentLoop() {
-    return Thread.currentThread() instanceof LoopThread current ? current.loop : null;
+    return LoopThreads.currentLoop() instanceof NetworkLoop current ? current : null;
   }
 
-  /** Whether the calling thread is this loop's. */
+  /** Returns whether the caller is this loop. A disk task is not, even on the loop's thread. */
   public boolean isCurrent() {
-    return Thread.currentThread() == thread;
+    return threads.isCurrent();
   }
 
   /**
@@ -197,9 +212,9 @@ public final class NetworkLoop implements Executor {
     };
   }
 
-  /** The loop's thread, for measuring what it costs. */
-  long threadId() {
-    return thread.threadId();
+  /** Returns the number of the current round, which increases each time the sockets are polled. */
+  long round() {
+    return threads.round();
   }
 
   /** Connections served by this loop, from any thread. */
@@ -231,18 +246,24 @@ public final class NetworkLoop implements Executor {
     return clock.monotonicNanos() - instant;
   }
 
+  /** Returns the buffer for the next read. If requests still need the last one, they keep it. */
   PooledBuffer readBuffer() {
+    renewReadBufferIfKept();
     return readBuffer;
   }
 
-  /** Leaves the read buffer to requests that still need what is in it. */
-  void renewReadBufferIfKept() {
+  private void renewReadBufferIfKept() {
     if (readBuffer.isShared()) {
       PooledBuffer fresh = pool.acquireUncharged(READ_BUFFER_BYTES);
       pool.charge(readBuffer);
       readBuffer.release();
       readBuffer = fresh;
     }
+  }
+
+  /** Serves a key in the next round, although the selector does not report it. */
+  void addReady(SelectionKey key) {
+    readyKeys.add(key);
   }
 
   void addDirty(Connection connection) {
@@ -281,14 +302,9 @@ public final class NetworkLoop implements Executor {
     }
   }
 
-  /** What the loop's encrypted connections share; there from the first one on. */
+  /** Returns the memory that the calling thread encrypts in. */
   TlsBuffers tlsBuffers() {
-    TlsBuffers buffers = tlsBuffers;
-    if (buffers == null) {
-      buffers = new TlsBuffers();
-      tlsBuffers = buffers;
-    }
-    return buffers;
+    return TLS_BUFFERS.get();
   }
 
   /**
@@ -347,7 +363,7 @@ public final class NetworkLoop implements Executor {
     if (config.idleMaxMs() >= 0) {
       execute(this::closeIdle);
     }
-    thread.start();
+    threads.start();
   }
 
   /**
@@ -420,29 +436,37 @@ public final class NetworkLoop implements Executor {
     }
   }
 
-  private void run() {
+  private void run() throws ReplacedException {
     try {
+      // A thread that takes over first finishes the work that the last step has left.
+      threads.runDiskTasks();
+      serveReadyKeys();
       while (!stopping && !(draining && connections.isEmpty())) {
-        round();
+        runRound();
       }
-    } catch (Throwable e) {
-      log.error("The network thread {} has ended; its connections are closed", thread.getName(), e);
-    } finally {
-      end();
+    } catch (IOException | RuntimeException | Error e) {
+      log.error("The network thread {} has ended; its connections are closed", name, e);
     }
+    end();
   }
 
-  private void round() throws IOException {
+  private void runRound() throws IOException, ReplacedException {
     select();
+    threads.beginRound();
     nowNanos = clock.monotonicNanos();
+    serveReadyKeys();
     runTasks();
+    nowNanos = clock.monotonicNanos();
     runTimers();
+    pumpDirty();
+    // Sending records is a disk task. Handling its result now saves a call of the selector.
+    runTasks();
     pumpDirty();
   }
 
   private void select() throws IOException {
-    if (!localTasks.isEmpty() || !dirty.isEmpty()) {
-      selector.selectNow(this::ready);
+    if (!localTasks.isEmpty() || !dirty.isEmpty() || !readyKeys.isEmpty()) {
+      selector.selectNow(addReadyKey);
       return;
     }
     long waitNanos = timers.nanosToNext(nowNanos);
@@ -450,34 +474,41 @@ public final class NetworkLoop implements Executor {
     // Whoever adds a task after this check sees the flag and wakes the selector.
     if (waitNanos <= 0 || !remoteTasks.isEmpty()) {
       asleep.set(false);
-      selector.selectNow(this::ready);
+      selector.selectNow(addReadyKey);
       return;
     }
     long waitMs = waitNanos == Long.MAX_VALUE ? 0 : Math.max(1, (waitNanos + 999_999) / 1_000_000);
-    selector.select(this::ready, waitMs);
+    selector.select(addReadyKey, waitMs);
     asleep.set(false);
   }
 
-  private void ready(SelectionKey key) {
-    if (asleep.getPlain()) {
-      asleep.set(false);
-      nowNanos = clock.monotonicNanos();
+  private void serveReadyKeys() throws ReplacedException {
+    // Only as many as there are now, because serving a key may add it again.
+    for (int left = readyKeys.size(); left > 0; left--) {
+      serveReady(readyKeys.remove());
     }
+  }
+
+  /** The time for a connection, including its disk tasks, is charged to its client's quota. */
+  private void serveReady(SelectionKey key) throws ReplacedException {
     if (key.attachment() instanceof Connection connection) {
-      turnTo(connection);
-    } else if (key.attachment() instanceof Runnable other) {
-      runGuarded(other);
+      long since = connection.throttle.beginWork();
+      connection.onReady();
+      threads.runDiskTasks();
+      // Now, so that the request memory counts a buffer that requests have kept.
+      renewReadBufferIfKept();
+      connection.throttle.endWork(since);
+    } else if (key.isValid() && key.attachment() instanceof Runnable other) {
+      runStep(other);
     }
   }
 
-  /** Serves a connection that is ready, on the account of its client. */
-  void turnTo(Connection connection) {
-    long since = connection.throttle.beginWork();
-    connection.onReady();
-    connection.throttle.endWork(since);
+  private void runStep(Runnable task) throws ReplacedException {
+    runGuarded(task);
+    threads.runDiskTasks();
   }
 
-  private void runTasks() {
+  private void runTasks() throws ReplacedException {
     for (int i = 0; i < TASKS_MAX; i++) {
       Runnable task = localTasks.pollFirst();
       if (task == null) {
@@ -486,59 +517,43 @@ public final class NetworkLoop implements Executor {
       if (task == null) {
         return;
       }
-      runGuarded(task);
+      runStep(task);
     }
   }
 
-  private void runTimers() {
+  private void runTimers() throws ReplacedException {
     for (Runnable due = timers.pollDue(nowNanos); due != null; due = timers.pollDue(nowNanos)) {
-      runGuarded(due);
+      runStep(due);
     }
   }
 
-  private void pumpDirty() {
-    while (!dirty.isEmpty()) {
-      ArrayList<Connection> turn = dirty;
-      dirty = pumping;
-      pumping = turn;
-      for (Connection connection : turn) {
-        long since = connection.throttle.beginWork();
-        connection.pump();
-        connection.throttle.endWork(since);
-      }
-      turn.clear();
-      if (!localTasks.isEmpty()) {
-        return;
-      }
+  private void pumpDirty() throws ReplacedException {
+    for (int left = dirty.size(); left > 0; left--) {
+      Connection connection = dirty.remove();
+      long since = connection.throttle.beginWork();
+      connection.pump();
+      threads.runDiskTasks();
+      connection.throttle.endWork(since);
     }
   }
 
-  private void end() {
+  private void end() throws ReplacedException {
+    stopping = true;
     draining = true;
     try {
       // Each on its own: whatever one of them throws, the others are closed and memory comes back.
       closePeers();
       List.copyOf(connections).forEach(connection -> runGuarded(connection::close));
+      threads.runDiskTasks();
       // Late answers give their memory back; nothing else of them matters any more.
       runTasks();
       runGuarded(readBuffer::release);
       runGuarded(batch::close);
       selector.close();
-    } catch (IOException | RuntimeException e) {
+    } catch (IOException | RuntimeException | Error e) {
       log.warn("A selector could not be closed", e);
-    } finally {
-      // In any case: nobody may be sent to a loop that has no thread.
-      ended.complete(null);
     }
-  }
-
-  /** Carries the partition actors that the loop's handlers talk to. */
-  private static final class LoopThread extends CarrierThread {
-    final NetworkLoop loop;
-
-    LoopThread(NetworkLoop loop, String name) {
-      super(loop::run, name);
-      this.loop = loop;
-    }
+    // Always completed, so that no connection is assigned to a loop that has no thread.
+    ended.complete(null);
   }
 }

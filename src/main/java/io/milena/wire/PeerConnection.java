@@ -269,7 +269,6 @@ public final class PeerConnection implements Runnable {
     loop.metrics.bytesIn.add(count);
     lastHeardNanos = loop.nowNanos();
     take();
-    loop.renewReadBufferIfKept();
   }
 
   /** Hands over the answers that have come whole. */

@@ -33,6 +33,9 @@ final class Request extends InFlightRequest<ApiMessage> implements RequestContex
   /** When the round of the loop began that read it. */
   final long readNanos;
 
+  /** The round of the loop in which it was started. */
+  final long round;
+
   private final AtomicReference<@Nullable PooledBuffer> memory = new AtomicReference<>();
 
   Request(Connection connection, RequestHeader header, ApiMessage body, int sizeBytes) {
@@ -43,6 +46,7 @@ final class Request extends InFlightRequest<ApiMessage> implements RequestContex
     this.principal = connection.principal;
     this.authorizer = connection.authorizer.forRequest(header);
     this.readNanos = connection.loop.nowNanos();
+    this.round = connection.loop.round();
   }
 
   /**

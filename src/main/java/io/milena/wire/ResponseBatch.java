@@ -124,7 +124,8 @@ final class ResponseBatch {
   }
 
   /**
-   * Sends the batch; what the socket does not take moves to {@code queue}, which is empty.
+   * Sends the batch up to its first file region. The rest, and whatever the socket does not take,
+   * moves to {@code queue}, which must be empty.
    *
    * @return the bytes written
    */
@@ -141,7 +142,7 @@ final class ResponseBatch {
       seal();
       queue.addAll(parts);
       parts.clear();
-      written = queue.writeTo(transport);
+      written = queue.writeMemoryTo(transport);
       queue.leaveLoopBuffer(pool);
     }
     reset();

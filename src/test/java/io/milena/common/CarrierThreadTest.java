@@ -4,64 +4,28 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 
 class CarrierThreadTest {
 
-  private static void runOnCarrier(Runnable task) throws InterruptedException {
-    AtomicReference<Throwable> failure = new AtomicReference<>();
-    CarrierThread thread = new CarrierThread(task, "carrier");
-    thread.setUncaughtExceptionHandler((_, thrown) -> failure.set(thrown));
+  private static void runOnCarrier(Runnable test) throws InterruptedException {
+    CarrierThread thread = new CarrierThread(test, "carrier");
     thread.start();
     thread.join();
-    assertThat(failure.get()).isNull();
   }
 
-  private static CarrierThread current() {
-    return (CarrierThread) Thread.currentThread();
+  private static boolean carry(Runnable task) {
+    return ((CarrierThread) Thread.currentThread()).carry(task);
   }
 
   @Test
-  void aTaskRunsAtOnceOnTheThreadThatHandsItOver() throws Exception {
+  void aCarriedTaskMustPassFurtherTasksToAnotherThread() throws Exception {
     List<String> order = new ArrayList<>();
     runOnCarrier(() -> {
-      order.add("before");
-      current().carry(() -> order.add(Thread.currentThread().getName()));
-      order.add("after");
+      carry(() -> order.add("nested task accepted: " + carry(() -> order.add("nested task"))));
+      order.add("sender continues");
     });
-    assertThat(order).containsExactly("before", "carrier", "after");
-  }
-
-  @Test
-  void whatATaskCausesRunsAfterItAndNeverInsideIt() throws Exception {
-    List<String> order = new ArrayList<>();
-    runOnCarrier(() -> {
-      current()
-          .carry(() -> {
-            current().carry(() -> order.add("caused first"));
-            current().carry(() -> order.add("caused second"));
-            order.add("task");
-          });
-      order.add("sender goes on");
-    });
-    assertThat(order).containsExactly("task", "caused first", "caused second", "sender goes on");
-  }
-
-  @Test
-  void aLongChainOfTasksNeedsNoStack() throws Exception {
-    int[] ran = new int[1];
-    runOnCarrier(() -> {
-      Runnable[] next = new Runnable[1];
-      next[0] =
-          () -> {
-            if (++ran[0] < 1_000_000) {
-              current().carry(next[0]);
-            }
-          };
-      current().carry(next[0]);
-    });
-    assertThat(ran[0]).isEqualTo(1_000_000);
+    assertThat(order).containsExactly("nested task accepted: false", "sender continues");
   }
 
   @Test
@@ -69,16 +33,14 @@ class CarrierThreadTest {
     List<String> order = new ArrayList<>();
     runOnCarrier(() -> {
       try {
-        current()
-            .carry(() -> {
-              current().carry(() -> order.add("caused before it failed"));
-              throw new IllegalStateException("expected");
-            });
+        carry(() -> {
+          throw new IllegalStateException("expected");
+        });
       } catch (IllegalStateException expected) {
         order.add("failed");
       }
-      current().carry(() -> order.add("carried"));
+      carry(() -> order.add("carried"));
     });
-    assertThat(order).containsExactly("caused before it failed", "failed", "carried");
+    assertThat(order).containsExactly("failed", "carried");
   }
 }

@@ -3,6 +3,7 @@ package io.milena.wire;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.common.Clock;
+import io.milena.common.DiskTasks;
 import io.milena.wire.transport.BufferPool;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -30,6 +31,7 @@ class NetworkLoopTest {
             WireServer.GUARD,
             PeerSecurity.NONE,
             Runnable::run,
+            new DiskTasks(Clock.system()),
             pool,
             new PeerLog(Clock.system(), _ -> {}),
             new WireMetrics(),

@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
@@ -154,7 +155,8 @@ final class WireLoad {
   private static long loopNanos(KafkaServer server, boolean userOnly) {
     var threads = ManagementFactory.getThreadMXBean();
     long nanos = 0;
-    for (long id : server.loops().stream().mapToLong(NetworkLoop::threadId).toArray()) {
+    for (NetworkLoop loop : server.loops()) {
+      long id = CompletableFuture.supplyAsync(() -> Thread.currentThread().threadId(), loop).join();
       nanos += userOnly ? threads.getThreadUserTime(id) : threads.getThreadCpuTime(id);
     }
     return nanos;

@@ -5,11 +5,9 @@ import akka.dispatch.ExecutorServiceConfigurator;
 import akka.dispatch.ExecutorServiceFactory;
 import com.typesafe.config.Config;
 import io.milena.common.CarrierThread;
+import io.milena.common.ElasticExecutor;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadFactory;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
@@ -18,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * to do afterwards is done by the same thread next, so that a request goes from its bytes to its
  * answer without waking another thread; and the threads carry the replica actors they talk to, as
  * network loops do. Everything else goes through one queue, unbounded like the mailboxes that it
- * holds: each of them is in it once.
+ * holds: each of them is in it once. The pool grows while its threads block on a slow disk.
  *
  * <p>Configuration: {@code threads-min}, and {@code threads-per-core} where that is more.
  */
@@ -59,14 +57,25 @@ public final class HttpExecutorConfigurator extends ExecutorServiceConfigurator 
       this.pool = pool;
       setDaemon(true);
     }
+
+    @Override
+    public boolean carry(Runnable task) {
+      // The replica may block on its disk, and the task that was to follow must not wait for that.
+      Runnable following = next;
+      if (following != null && !pool.isShutdown()) {
+        next = null;
+        pool.enqueue(following);
+      }
+      return super.carry(task);
+    }
   }
 
-  private static final class Pool extends ThreadPoolExecutor {
+  private static final class Pool extends ElasticExecutor {
 
     private static final AtomicInteger NUMBER = new AtomicInteger();
 
     Pool(int threads) {
-      super(threads, threads, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>());
+      super(threads, Thread::new);
       setThreadFactory(
           task -> new Worker(this, task, "milena-http-worker-" + NUMBER.incrementAndGet()));
     }
@@ -78,8 +87,12 @@ public final class HttpExecutorConfigurator extends ExecutorServiceConfigurator 
           && worker.next == null) {
         worker.next = task;
       } else {
-        super.execute(task);
+        enqueue(task);
       }
+    }
+
+    void enqueue(Runnable task) {
+      super.execute(task);
     }
 
     @Override
@@ -89,12 +102,13 @@ public final class HttpExecutorConfigurator extends ExecutorServiceConfigurator 
       for (int straight = 0; task != null; straight++) {
         worker.next = null;
         if (straight == STRAIGHT_MAX && !isShutdown()) {
-          super.execute(task);
+          enqueue(task);
         } else {
           run(task);
         }
         task = worker.next;
       }
+      super.afterExecute(done, thrown);
     }
 
     /** A failure is that task's own, and goes where one of any other thread goes. */

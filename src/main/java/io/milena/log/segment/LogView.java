@@ -51,7 +51,7 @@ public interface LogView {
 
   /**
    * Bytes from the batch that contains {@code startOffset} up to {@code upperBoundOffset}, as an
-   * estimate that never says 0 when there is something: for {@code min.bytes}.
+   * estimate that never says 0 when there is something: for {@code min.bytes}. It accesses no file.
    */
   long availableBytes(long startOffset, long upperBoundOffset);
 

@@ -205,6 +205,16 @@ public final class Segment {
     return index != null ? index : read().offsets();
   }
 
+  /** Returns the offset index if using it needs neither a read nor a page fault, and else null. */
+  public @Nullable SegmentIndex offsetIndexIfInHeap() {
+    SegmentIndex index = offsetIndex;
+    Indexes loaded = read;
+    if (index == null && loaded != null && loaded.written == written) {
+      index = loaded.offsets();
+    }
+    return index == null || index.buffer().isDirect() ? null : index;
+  }
+
   public SegmentIndex timeIndex() throws IOException {
     SegmentIndex index = timeIndex;
     return index != null ? index : read().times();

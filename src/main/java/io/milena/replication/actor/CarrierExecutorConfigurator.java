@@ -5,20 +5,20 @@ import akka.dispatch.ExecutorServiceConfigurator;
 import akka.dispatch.ExecutorServiceFactory;
 import com.typesafe.config.Config;
 import io.milena.common.CarrierThread;
+import io.milena.common.ElasticExecutor;
 import java.util.List;
 import java.util.concurrent.AbstractExecutorService;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 
 /**
  * The executor of the replica dispatcher: a mailbox that a {@link CarrierThread} (a network loop)
- * schedules runs on that thread at once; one that any other thread schedules runs on a small pool.
- * An actor that is already running elsewhere just gets the message, so an actor is still on one
- * thread at a time.
+ * schedules runs on that thread; one that any other thread schedules runs on a small pool. An actor
+ * that is already running elsewhere just gets the message, so an actor is still on one thread at a
+ * time.
  *
- * <p>Configuration: {@code threads}, the size of the pool.
+ * <p>Configuration: {@code threads}, the size of the pool while no replica is blocked.
  */
 public final class CarrierExecutorConfigurator extends ExecutorServiceConfigurator {
 
@@ -32,7 +32,7 @@ public final class CarrierExecutorConfigurator extends ExecutorServiceConfigurat
   @Override
   public ExecutorServiceFactory createExecutorServiceFactory(
       String id, ThreadFactory threadFactory) {
-    return () -> new CarrierExecutor(Executors.newFixedThreadPool(threads, threadFactory));
+    return () -> new CarrierExecutor(new ElasticExecutor(threads, threadFactory));
   }
 
   private static final class CarrierExecutor extends AbstractExecutorService {
@@ -44,9 +44,7 @@ public final class CarrierExecutorConfigurator extends ExecutorServiceConfigurat
 
     @Override
     public void execute(Runnable task) {
-      if (Thread.currentThread() instanceof CarrierThread carrier) {
-        carrier.carry(task);
-      } else {
+      if (!(Thread.currentThread() instanceof CarrierThread carrier && carrier.carry(task))) {
         pool.execute(task);
       }
     }

@@ -75,7 +75,7 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
   private final Intervals intervals;
   private final Clock clock;
   private final Executor io;
-  private final Executor flusher;
+  private final FlushRounds flusher;
   private final AssignedReplicas assigned = new AssignedReplicas();
   private final ReplicaCheckpoints checkpoints;
   private final StrayLogs strays;
@@ -121,7 +121,7 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
     this.intervals = intervals;
     this.clock = clock;
     this.io = io;
-    this.flusher = flusher;
+    this.flusher = new FlushRounds(flusher, clock);
     this.checkpoints = new ReplicaCheckpoints(directories, assigned::all, clock, io);
     this.strays = new StrayLogs(nodeId, directories, assigned);
     this.cleaner = new LogCleaner(assigned::all, cleaning, clock);
@@ -161,7 +161,7 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
             nodeId,
             clock,
             io,
-            flusher,
+            flusher::forReplica,
             checkpoints::writeRecoveryPointsSoon,
             diskSpace,
             failures::onOffline,

@@ -4,33 +4,28 @@ import io.milena.log.segment.CompactionState;
 import io.milena.log.segment.FileRegion;
 import io.milena.replication.DivergingEpoch;
 import io.milena.wire.handler.PrivateAnswer;
-import java.io.EOFException;
-import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.util.ArrayList;
-import org.apache.kafka.common.network.TransferableChannel;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.protocol.Writable;
+import org.apache.kafka.common.record.internal.BaseRecords;
+import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.utils.internals.ByteUtils;
 import org.jspecify.annotations.Nullable;
 
 /**
  * An answer to a poll as it comes together. A session has one and uses it for a poll after the
- * other: it is begun anew only once the socket has taken it. Small stretches of records are read
- * into memory, where one write takes many of them; larger ones stay in their files.
+ * other: it is begun anew only once the socket has taken it. Records that are in memory are joined,
+ * so that one write takes many of them. It accesses no file.
  */
 final class ExchangeAnswer implements PrivateAnswer {
-  /** Up to this size, records are copied. */
-  static final int COPIED_BYTES_MAX = 8 * 1024;
-
   /** How much is copied for one answer at most. */
   static final int COPY_BUFFER_BYTES = 64 * 1024;
 
   private static final int INITIAL_BYTES = 512;
 
   private ByteBuffer entries = ByteBuffer.allocate(INITIAL_BYTES);
-  private final CopyTarget copies = new CopyTarget();
+  private ByteBuffer copies = ByteBuffer.allocate(0);
   private final ArrayList<Object> records = new ArrayList<>();
   private Errors error = Errors.NONE;
   private int recordsBytes;
@@ -63,8 +58,7 @@ final class ExchangeAnswer implements PrivateAnswer {
    *
    * @param version of the position that is answered
    * @param compaction the state of the log that the records were read from, or null to omit it
-   * @param region the records, or null for none; not empty
-   * @throws IOException when the records cannot be read; nothing is added then
+   * @param region the records, in memory or as a file region, or null for none; not empty
    */
   void add(
       int handle,
@@ -75,8 +69,7 @@ final class ExchangeAnswer implements PrivateAnswer {
       Errors entryError,
       @Nullable DivergingEpoch diverging,
       @Nullable CompactionState compaction,
-      @Nullable FileRegion region)
-      throws IOException {
+      @Nullable BaseRecords region) {
     if (region != null) {
       addRecords(region);
     }
@@ -109,13 +102,17 @@ final class ExchangeAnswer implements PrivateAnswer {
     }
   }
 
-  private void addRecords(FileRegion region) throws IOException {
-    int sizeBytes = region.sizeInBytes();
-    if (sizeBytes <= COPIED_BYTES_MAX && copies.hasRoom(sizeBytes)) {
-      copies.copy(region);
+  private void addRecords(BaseRecords more) {
+    int sizeBytes = more.sizeInBytes();
+    if (more instanceof MemoryRecords memory
+        && sizeBytes <= COPY_BUFFER_BYTES - copies.position()) {
+      if (copies.capacity() == 0) {
+        copies = ByteBuffer.allocateDirect(COPY_BUFFER_BYTES);
+      }
+      copies.put(memory.buffer());
     } else {
       endCopies();
-      records.add(region);
+      records.add(more instanceof MemoryRecords memory ? memory.buffer() : more);
     }
     recordsBytes = Math.addExact(recordsBytes, sizeBytes);
   }
@@ -123,7 +120,7 @@ final class ExchangeAnswer implements PrivateAnswer {
   private void endCopies() {
     int to = copies.position();
     if (to > copiedFrom) {
-      records.add(copies.slice(copiedFrom, to));
+      records.add(copies.slice(copiedFrom, to - copiedFrom));
       copiedFrom = to;
     }
   }
@@ -151,93 +148,5 @@ final class ExchangeAnswer implements PrivateAnswer {
         default -> throw new IllegalStateException("Unexpected part " + part);
       }
     }
-  }
-
-  /** Takes bytes from files as a socket would. */
-  private static final class CopyTarget implements TransferableChannel {
-    private @Nullable ByteBuffer memory;
-
-    void clear() {
-      if (memory != null) {
-        memory.clear();
-      }
-    }
-
-    int position() {
-      return memory == null ? 0 : memory.position();
-    }
-
-    boolean hasRoom(int bytes) {
-      return bytes <= (memory == null ? COPY_BUFFER_BYTES : memory.remaining());
-    }
-
-    void copy(FileRegion region) throws IOException {
-      if (memory == null) {
-        memory = ByteBuffer.allocateDirect(COPY_BUFFER_BYTES);
-      }
-      ByteBuffer target = memory;
-      int start = target.position();
-      int size = region.sizeInBytes();
-      try {
-        for (int copied = 0; copied < size; copied = target.position() - start) {
-          region.writeTo(this, copied, size - copied);
-        }
-      } catch (IOException | RuntimeException e) {
-        target.position(start);
-        throw e;
-      }
-    }
-
-    ByteBuffer slice(int from, int to) {
-      ByteBuffer source = memory;
-      return source == null ? ByteBuffer.allocate(0) : source.slice(from, to - from);
-    }
-
-    @Override
-    public long transferFrom(FileChannel file, long positionBytes, long countBytes)
-        throws IOException {
-      ByteBuffer target = memory;
-      if (target == null) {
-        return 0;
-      }
-      target.limit(target.position() + (int) countBytes);
-      try {
-        int read = file.read(target, positionBytes);
-        if (read <= 0) {
-          throw new EOFException("the log ends before byte " + (positionBytes + countBytes));
-        }
-        return read;
-      } finally {
-        target.limit(target.capacity());
-      }
-    }
-
-    @Override
-    public int write(ByteBuffer source) {
-      throw new UnsupportedOperationException("only files are copied");
-    }
-
-    @Override
-    public long write(ByteBuffer[] sources, int offset, int length) {
-      throw new UnsupportedOperationException("only files are copied");
-    }
-
-    @Override
-    public long write(ByteBuffer[] sources) {
-      throw new UnsupportedOperationException("only files are copied");
-    }
-
-    @Override
-    public boolean hasPendingWrites() {
-      return false;
-    }
-
-    @Override
-    public boolean isOpen() {
-      return true;
-    }
-
-    @Override
-    public void close() {}
   }
 }

@@ -31,12 +31,13 @@ import org.slf4j.LoggerFactory;
  * between them. Lives on one network loop, whose thread carries the replicas' actors: what an
  * answer brings is appended where it was read. Partitions come, go and are marked from any thread.
  *
- * <p>The connection is there while there are partitions. Memory: one answer being read, and up to
- * {@link #HELD_ANSWERS_MAX} that slow replicas still need; with more of them no poll is sent.
+ * <p>The connection is there while there are partitions. It holds the memory of the response being
+ * read and of at most one earlier response that a slow replica still needs. While it does, the
+ * records of further responses are copied, so that each slow replica holds only its own.
  */
 final class FollowerLink implements KeptConnection.User, Runnable {
-  /** Answers whose memory replicas have not given back; reached, the link waits for them. */
-  static final int HELD_ANSWERS_MAX = 2;
+  /** While replicas hold this many bytes of copied records, the link sends no poll. */
+  private static final long COPIED_BYTES_MAX = Runtime.getRuntime().maxMemory() / 16;
 
   /** A leader that says nothing for so long beyond the longest wait is given up. */
   private static final long SILENCE_MS_MAX = 3_000;
@@ -77,10 +78,26 @@ final class FollowerLink implements KeptConnection.User, Runnable {
   private boolean polling;
   private boolean closed;
   private int lastPoll;
-  private int heldAnswers;
 
-  /** The answer that is being taken, once a replica needs its memory for longer. */
-  private @Nullable HeldAnswer holding;
+  /** The parts of the last response, from when replicas receive them until {@link #settle}. */
+  private final ArrayList<Delivery> deliveries = new ArrayList<>();
+
+  /** The number of deliveries that have outlasted {@link #settle} and use a response's memory. */
+  private int holders;
+
+  private long copiedBytes;
+
+  /**
+   * A part of a response that has been passed to its replica.
+   *
+   * @param isHolder whether it uses the memory of the response
+   * @param copiedBytes the size of its records if it has a copy of them, and else 0
+   */
+  private record Delivery(
+      FollowedPartition partition,
+      CompletableFuture<Void> done,
+      boolean isHolder,
+      int copiedBytes) {}
 
   FollowerLink(FollowerLinks links, int leaderId, NetworkLoop loop) {
     this.links = links;
@@ -192,10 +209,10 @@ final class FollowerLink implements KeptConnection.User, Runnable {
   /** Sends a poll if none waits, else an update if there is something to say. */
   private void say() {
     PeerConnection open = connection;
-    if (open == null || open.hasUnsent()) {
+    if (open == null || open.hasUnsent() || !deliveries.isEmpty()) {
       return;
     }
-    boolean poll = !polling && heldAnswers < HELD_ANSWERS_MAX;
+    boolean poll = !polling && copiedBytes < COPIED_BYTES_MAX;
     if (!poll && marked.isEmpty()) {
       return;
     }
@@ -316,6 +333,9 @@ final class FollowerLink implements KeptConnection.User, Runnable {
       return;
     }
     polling = false;
+    // The replicas append after this step of the loop, and before this task.
+    memory.retain();
+    loop.execute(() -> settle(memory));
     try {
       Errors error =
           ExchangeAnswerReader.read(
@@ -338,8 +358,7 @@ final class FollowerLink implements KeptConnection.User, Runnable {
                       entryError,
                       diverging,
                       compaction,
-                      records,
-                      memory));
+                      records));
       if (error != Errors.NONE) {
         kept.refuse("it refused this node with " + error);
         return;
@@ -347,14 +366,11 @@ final class FollowerLink implements KeptConnection.User, Runnable {
     } catch (MalformedFrameException e) {
       kept.refuse("it sent an answer that is none: " + e.getMessage());
       return;
-    } finally {
-      holding = null;
     }
     freeHandles.or(freedHandles);
     freedHandles.clear();
     kept.works();
     links.heard(leaderId);
-    say();
   }
 
   private void take(
@@ -366,8 +382,7 @@ final class FollowerLink implements KeptConnection.User, Runnable {
       Errors error,
       @Nullable DivergingEpoch diverging,
       CompactionState compaction,
-      ByteBuffer records,
-      ReceivedBytes memory) {
+      ByteBuffer records) {
     FollowedPartition partition = handle < byHandle.size() ? byHandle.get(handle) : null;
     if (partition == null
         || partition.removed
@@ -383,6 +398,12 @@ final class FollowerLink implements KeptConnection.User, Runnable {
           .throttle()
           .taken(partition.replica, records.remaining(), links.clock().monotonicNanos());
     }
+    boolean isCopied = holders > 0 && records.hasRemaining();
+    ByteBuffer own =
+        isCopied
+            ? ByteBuffer.allocate(records.remaining()).put(records.duplicate()).flip()
+            : records;
+    int sizeBytes = records.remaining();
     CompletableFuture<Void> done =
         partition
             .replica
@@ -396,49 +417,43 @@ final class FollowerLink implements KeptConnection.User, Runnable {
                     logStartOffset,
                     diverging,
                     compaction,
-                    records.hasRemaining()
-                        ? MemoryRecords.readableRecords(records)
-                        : MemoryRecords.EMPTY))
+                    sizeBytes > 0 ? MemoryRecords.readableRecords(own) : MemoryRecords.EMPTY))
             .toCompletableFuture();
-    if (done.isDone()) {
-      taken(partition, failure(done));
-      return;
+    deliveries.add(
+        new Delivery(partition, done, !isCopied && sizeBytes > 0, isCopied ? sizeBytes : 0));
+  }
+
+  /** Reports the new positions of all replicas that have finished with one poll. */
+  private void settle(ReceivedBytes memory) {
+    for (Delivery delivery : deliveries) {
+      if (delivery.done.isDone()) {
+        taken(delivery.partition, failure(delivery.done));
+      } else {
+        await(delivery, memory);
+      }
     }
-    HeldAnswer held = records.hasRemaining() ? hold(memory) : null;
-    done.whenComplete((_, _) -> {
-      if (held != null) {
-        held.memory.release();
+    deliveries.clear();
+    memory.release();
+    say();
+  }
+
+  private void await(Delivery delivery, ReceivedBytes memory) {
+    if (delivery.isHolder) {
+      holders++;
+      memory.retain();
+    }
+    copiedBytes += delivery.copiedBytes;
+    delivery.done.whenComplete((_, _) -> {
+      if (delivery.isHolder) {
+        memory.release();
       }
       loop.execute(() -> {
-        if (held != null && --held.users == 0) {
-          heldAnswers--;
-        }
-        taken(partition, failure(done));
+        holders -= delivery.isHolder ? 1 : 0;
+        copiedBytes -= delivery.copiedBytes;
+        taken(delivery.partition, failure(delivery.done));
         say();
       });
     });
-  }
-
-  /** The memory of an answer, while replicas need it after it was read. */
-  private static final class HeldAnswer {
-    final ReceivedBytes memory;
-    int users;
-
-    HeldAnswer(ReceivedBytes memory) {
-      this.memory = memory;
-    }
-  }
-
-  private HeldAnswer hold(ReceivedBytes memory) {
-    HeldAnswer held = holding;
-    if (held == null) {
-      held = new HeldAnswer(memory);
-      holding = held;
-      heldAnswers++;
-    }
-    held.users++;
-    memory.retain();
-    return held;
   }
 
   private static @Nullable Throwable failure(CompletableFuture<Void> done) {
@@ -448,6 +463,10 @@ final class FollowerLink implements KeptConnection.User, Runnable {
   /** The replica has taken an answer, or could not. */
   private void taken(FollowedPartition partition, @Nullable Throwable failure) {
     partition.answers--;
+    if (failure == null && partition.answers > 0) {
+      // A later response may have brought records that the replica has not appended yet.
+      return;
+    }
     if (failure == null && (hasMoved(partition) || !partition.mustTell)) {
       partition.failing = false;
       mark(partition);

@@ -1,7 +1,7 @@
 package io.milena.wire.exchange;
 
+import io.milena.common.DiskTasks;
 import io.milena.log.segment.CompactionState;
-import io.milena.log.segment.FileRegion;
 import io.milena.log.segment.LogView;
 import io.milena.replication.Divergence;
 import io.milena.replication.DivergingEpoch;
@@ -13,7 +13,6 @@ import io.milena.wire.exchange.ServedPartition.Owed;
 import io.milena.wire.handler.ConnectionContext;
 import io.milena.wire.handler.MalformedFrameException;
 import io.milena.wire.handler.PrivateAnswer;
-import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Set;
@@ -22,8 +21,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.kafka.common.Uuid;
-import org.apache.kafka.common.errors.OffsetOutOfRangeException;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.BaseRecords;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -38,6 +37,9 @@ import org.slf4j.LoggerFactory;
  * one that was served is owed nothing until its follower says where it stands now. Between polls
  * nothing runs, and each partition is marked once at most: so that what a session holds is bounded
  * by its partitions, and by one answer of the bytes that the follower asked for and one batch.
+ *
+ * <p>Records are read by a {@link PartitionRead} for each partition. A response contains the reads
+ * that have finished, so a read that blocks delays only its own partition.
  */
 final class LeaderSession
     implements ConnectionContext.Attachment, ExchangeRequestReader.Sink, Runnable {
@@ -57,6 +59,7 @@ final class LeaderSession
   private final ServedPartitions partitions = new ServedPartitions();
   private final ConcurrentLinkedQueue<ServedPartition> marked = new ConcurrentLinkedQueue<>();
   private final AtomicBoolean scheduled = new AtomicBoolean();
+  private final ArrayDeque<ServedPartition> owedRecords = new ArrayDeque<>();
   private final ArrayDeque<ServedPartition> owedAnswers = new ArrayDeque<>();
   private final ArrayDeque<ServedPartition> owedNews = new ArrayDeque<>();
   private final ExchangeAnswer answer = new ExchangeAnswer();
@@ -101,12 +104,13 @@ final class LeaderSession
     exchange.heard(follower);
     polled = true;
     lookAtMarked();
-    if (!owedAnswers.isEmpty() || maxWaitMs == 0) {
+    if (!owedAnswers.isEmpty() || (maxWaitMs == 0 && owedRecords.isEmpty())) {
       return CompletableFuture.completedFuture(nextAnswer());
     }
     CompletableFuture<PrivateAnswer> waiting = new CompletableFuture<>();
     held = waiting;
     waitTimer = connection.schedule(maxWaitMs, this::answerHeld);
+    startReads();
     awaitNews();
     return waiting;
   }
@@ -176,8 +180,37 @@ final class LeaderSession
       if (!owedAnswers.isEmpty()) {
         answerHeld();
       } else {
+        startReads();
         awaitNews();
       }
+    }
+  }
+
+  /** Starts to read about as many bytes as fit into one response. */
+  private void startReads() {
+    long bytesLeft = maxBytes;
+    while (bytesLeft > 0 && !owedRecords.isEmpty()) {
+      ServedPartition partition = owedRecords.remove();
+      if (partition.owed != Owed.RECORDS) {
+        continue;
+      }
+      partition.owed = Owed.NOTHING;
+      Replica replica = partition.replica;
+      ReplicaView view = replica == null ? null : leaderView(partition, replica);
+      if (replica == null
+          || view == null
+          || !partition.positioned
+          || !partition.agrees
+          || isPostponed(partition, replica)) {
+        continue;
+      }
+      int bytes = (int) Math.min(partitionMaxBytes, bytesLeft);
+      long offset = partition.logEndOffset;
+      bytesLeft -= Math.min(bytes, view.log().availableBytes(offset, Long.MAX_VALUE));
+      PartitionRead read =
+          new PartitionRead(view, offset, bytes, connection.isDiskSlow(), partition);
+      partition.read = read;
+      DiskTasks.run(read);
     }
   }
 
@@ -272,10 +305,14 @@ final class LeaderSession
       return;
     }
     LogView log = view.log();
-    if (partition.logEndOffset < log.logEndOffset()
-        || partition.logEndOffset < log.logStartOffset()) {
+    PartitionRead read = partition.read;
+    if (read != null && !read.isDone()) {
+      return; // The read marks the partition when it has finished.
+    }
+    boolean isBelowStart = partition.logEndOffset < log.logStartOffset();
+    if (partition.logEndOffset < log.logEndOffset() || isBelowStart) {
       if (!isPostponed(partition, replica)) {
-        owe(partition, Owed.ANSWER);
+        owe(partition, read != null || isBelowStart ? Owed.ANSWER : Owed.RECORDS);
       }
     } else if (view.highWatermark() != partition.toldHighWatermark
         || log.logStartOffset() != partition.toldLogStartOffset) {
@@ -307,7 +344,11 @@ final class LeaderSession
   private void owe(ServedPartition partition, Owed owed) {
     if (owed.compareTo(partition.owed) > 0) {
       partition.owed = owed;
-      (owed == Owed.ANSWER ? owedAnswers : owedNews).add(partition);
+      switch (owed) {
+        case ANSWER -> owedAnswers.add(partition);
+        case RECORDS -> owedRecords.add(partition);
+        case NEWS, NOTHING -> owedNews.add(partition);
+      }
     }
   }
 
@@ -345,74 +386,58 @@ final class LeaderSession
     if (replica == null || view == null || partition.removed || !partition.positioned) {
       return;
     }
+    PartitionRead read = partition.read;
+    if (read != null && !read.isDone()) {
+      read = null;
+    } else {
+      partition.read = null;
+    }
     Errors error = Errors.NONE;
     DivergingEpoch diverging = null;
-    FileRegion records = null;
-    try {
-      if (partition.logEndOffset < view.log().logStartOffset()) {
-        error = Errors.OFFSET_OUT_OF_RANGE;
-      } else if (partition.agrees) {
-        if (isPostponed(partition, replica)) {
+    BaseRecords records = null;
+    if (partition.logEndOffset < view.log().logStartOffset()) {
+      error = Errors.OFFSET_OUT_OF_RANGE;
+    } else if (!partition.agrees) {
+      switch (divergence(partition, view)) {
+        case Divergence.Diverging(DivergingEpoch epoch) -> diverging = epoch;
+        case Divergence.BelowLogStart _ -> error = Errors.OFFSET_OUT_OF_RANGE;
+        // The logs agree by now, so the partition is checked again.
+        case Divergence.None _ -> {
+          mark(partition);
           return;
         }
-        records = read(partition, view);
-        if (records != null) {
-          partition.sentFrom = partition.logEndOffset;
-          exchange
-              .throttle()
-              .sent(replica, follower, records.sizeInBytes(), exchange.clock().monotonicNanos());
-        }
-      } else {
-        switch (divergence(partition, view)) {
-          case Divergence.Diverging(DivergingEpoch epoch) -> diverging = epoch;
-          case Divergence.BelowLogStart _ -> error = Errors.OFFSET_OUT_OF_RANGE;
-          // Agrees by now: it is looked at again.
-          case Divergence.None _ -> {
-            mark(partition);
-            return;
-          }
-        }
       }
-      add(partition, view, error, diverging, records);
-    } catch (IOException | OffsetOutOfRangeException failure) {
-      LOG.error(
-          "reading {} at offset {} for node {} failed: {}",
-          partition,
-          partition.logEndOffset,
-          follower,
-          failure.toString());
-      replica.suspect(partition.logEndOffset);
-      error = Errors.KAFKA_STORAGE_ERROR;
-      addError(partition, view, error);
+    } else if (isPostponed(partition, replica)) {
+      return;
+    } else if (read != null) {
+      if (read.offset != partition.logEndOffset || read.view.leaderEpoch() != view.leaderEpoch()) {
+        // The follower has reported another position since the read began.
+        mark(partition);
+        return;
+      }
+      if (read.failure() != null) {
+        LOG.error(
+            "reading {} at offset {} for node {} failed: {}",
+            partition,
+            read.offset,
+            follower,
+            String.valueOf(read.failure()));
+        replica.suspect(read.offset);
+        error = Errors.KAFKA_STORAGE_ERROR;
+      }
+      records = read.records();
+    } else if (partition.logEndOffset < view.log().logEndOffset()) {
+      // It was owed something else first, and its records are still to be read.
+      mark(partition);
     }
-    if (error != Errors.NONE || diverging != null || records != null) {
-      partition.positioned = false;
-    } else {
-      partition.toldNews = true;
+    if (records != null) {
+      partition.sentFrom = partition.logEndOffset;
+      exchange
+          .throttle()
+          .sent(replica, follower, records.sizeInBytes(), exchange.clock().monotonicNanos());
     }
-    partition.toldHighWatermark = view.highWatermark();
-    partition.toldLogStartOffset = view.log().logStartOffset();
-  }
-
-  /** Records from the follower's end on, or null when there are none. */
-  private @Nullable FileRegion read(ServedPartition partition, ReplicaView view)
-      throws IOException {
-    int bytes = Math.min(partitionMaxBytes, Math.max(0, maxBytes - answer.recordsBytes()));
-    if (partition.logEndOffset >= view.log().logEndOffset() || bytes == 0) {
-      return null;
-    }
-    FileRegion region = view.log().read(partition.logEndOffset, bytes, Long.MAX_VALUE, true);
-    return region.isEmpty() ? null : region;
-  }
-
-  private void add(
-      ServedPartition partition,
-      ReplicaView view,
-      Errors error,
-      @Nullable DivergingEpoch diverging,
-      @Nullable FileRegion records)
-      throws IOException {
-    CompactionState compaction = view.log().compaction();
+    // The state must describe the log that the records were read from.
+    CompactionState compaction = (read == null ? view : read.view).log().compaction();
     boolean reportsCompaction =
         version > ExchangeFormat.OLDEST_VERSION
             && partition.logEndOffset < compaction.compactedOffset();
@@ -426,14 +451,13 @@ final class LeaderSession
         diverging,
         reportsCompaction ? compaction : null,
         records);
-  }
-
-  private void addError(ServedPartition partition, ReplicaView view, Errors error) {
-    try {
-      add(partition, view, error, null, null);
-    } catch (IOException impossible) {
-      throw new IllegalStateException(impossible);
+    if (error != Errors.NONE || diverging != null || records != null) {
+      partition.positioned = false;
+    } else {
+      partition.toldNews = true;
     }
+    partition.toldHighWatermark = view.highWatermark();
+    partition.toldLogStartOffset = view.log().logStartOffset();
   }
 
   @Override
@@ -515,6 +539,11 @@ final class LeaderSession
   /** Looks the replica up: it may have come, gone or come again. */
   private void resolve(ServedPartition partition) {
     partition.follow(exchange.find(partition.topicId, partition.partition));
+  }
+
+  @Override
+  public boolean isSharedByPartitions() {
+    return true;
   }
 
   @Override

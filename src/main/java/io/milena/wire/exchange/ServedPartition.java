@@ -16,7 +16,9 @@ final class ServedPartition implements Runnable {
     NOTHING,
     /** High watermark or log start offset have moved: no haste. */
     NEWS,
-    /** Records, a divergence or an error. */
+    /** Records, which have not been read yet. */
+    RECORDS,
+    /** Records that have been read, a divergence or an error. */
     ANSWER
   }
 
@@ -56,6 +58,9 @@ final class ServedPartition implements Runnable {
 
   /** Its records are held back by a throttle, until a timer has ended. */
   boolean postponed;
+
+  /** The read of its next records, from its start until its result is sent or discarded. */
+  @Nullable PartitionRead read;
 
   /** In which of the session's queues it is. */
   Owed owed = Owed.NOTHING;

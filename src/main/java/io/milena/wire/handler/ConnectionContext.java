@@ -44,6 +44,11 @@ public interface ConnectionContext {
    */
   default void closeConnection(String reason) {}
 
+  /** Returns whether a disk of this node is slow or has been slow recently. */
+  default boolean isDiskSlow() {
+    return false;
+  }
+
   /** What {@link #attach} left, or null. On the network thread only. */
   default @Nullable Attachment attachment() {
     return null;
@@ -61,6 +66,14 @@ public interface ConnectionContext {
   interface Attachment {
     /** The connection has ended; called once, on its network thread. */
     void connectionClosed();
+
+    /**
+     * Returns whether the connection is the only path for independent partitions. Such a connection
+     * is closed if sending from one file blocks, so that the peer reconnects for the others.
+     */
+    default boolean isSharedByPartitions() {
+      return false;
+    }
   }
 
   /** A scheduled task. */

@@ -1,5 +1,6 @@
 package io.milena.wire.report;
 
+import io.milena.common.ElasticExecutor;
 import io.milena.log.segment.FileRegion;
 import io.milena.log.segment.RegionReader;
 import io.milena.monitor.Backlog;
@@ -13,15 +14,22 @@ import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Executor;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Backlogs in the partitions that this node leads. */
 final class BacklogReader {
 
-  /** For reading: it may wait for a disk or for another node. */
-  static final Executor THREADS = task -> Thread.ofVirtual().name("milena-backlogs").start(task);
+  /**
+   * Runs reads that may block on a disk. These must not be virtual threads, which would keep their
+   * few carrier threads from the failure detection and from connecting to other nodes.
+   */
+  static final ElasticExecutor THREADS =
+      new ElasticExecutor(2, Thread.ofPlatform().daemon().name("milena-backlogs-", 0).factory());
+
+  static {
+    THREADS.allowCoreThreadTimeOut(true);
+  }
 
   private static final Logger LOG = LoggerFactory.getLogger(BacklogReader.class);
 

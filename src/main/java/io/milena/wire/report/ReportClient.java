@@ -20,6 +20,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -95,7 +96,9 @@ public final class ReportClient implements AutoCloseable {
     MetadataImage image = metadata.image();
     Map<Integer, List<Place>> byLeader =
         places.stream().collect(Collectors.groupingBy(place -> leader(image, place.partition())));
-    Map<Place, Backlog> all = ownBacklogs.read(byLeader.getOrDefault(nodeId, List.of()));
+    List<Place> own = byLeader.getOrDefault(nodeId, List.of());
+    Map<Place, Backlog> all =
+        CompletableFuture.supplyAsync(() -> ownBacklogs.read(own), BacklogReader.THREADS).join();
     askOthers(
             byLeader.keySet(),
             (node, connection) -> backlogs(connection, byLeader.getOrDefault(node, List.of())))

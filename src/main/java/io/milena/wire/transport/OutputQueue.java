@@ -30,10 +30,29 @@ public final class OutputQueue {
     parts.addAll(more);
   }
 
-  /** Writes until the socket takes no more or everything is written; returns the bytes written. */
+  /** Returns whether the next part is a file region, which only a disk task may send. */
+  public boolean startsWithRegion() {
+    return parts.peekFirst() instanceof OutputPart.Region;
+  }
+
+  /**
+   * Writes until the socket takes no more or everything is written. It may block on a disk if the
+   * queue holds file regions.
+   *
+   * @return the number of bytes written
+   */
   public long writeTo(Transport transport) throws IOException {
+    return write(transport, true);
+  }
+
+  /** Like {@link #writeTo}, but stops at the first file region and therefore never blocks. */
+  public long writeMemoryTo(Transport transport) throws IOException {
+    return write(transport, false);
+  }
+
+  private long write(Transport transport, boolean withRegions) throws IOException {
     long total = 0;
-    while (!parts.isEmpty()) {
+    while (!parts.isEmpty() && (withRegions || !startsWithRegion())) {
       long written =
           parts.peekFirst() instanceof OutputPart.Region region
               ? writeRegion(region, transport)

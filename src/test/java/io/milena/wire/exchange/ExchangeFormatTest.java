@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.log.segment.CompactionState;
 import io.milena.log.segment.FileRegion;
+import io.milena.log.segment.RegionReader;
 import io.milena.replication.DivergingEpoch;
 import io.milena.wire.handler.MalformedFrameException;
 import java.io.IOException;
@@ -115,43 +116,6 @@ class ExchangeFormatTest {
     assertThat(read(body(answer), new ArrayList<>())).isEqualTo(Errors.STALE_BROKER_EPOCH);
   }
 
-  @Test
-  void regionThatCannotBeReadIsNotAdded() throws Exception {
-    ExchangeAnswer answer = new ExchangeAnswer();
-    answer.begin();
-    answer.add(1, (byte) 1, 1, 1, 0, Errors.NONE, null, null, new Region(0, 100));
-    try {
-      answer.add(2, (byte) 1, 1, 1, 0, Errors.NONE, null, null, new Region(FILE_BYTES - 10, 100));
-      throw new AssertionError("it was read beyond the end of the file");
-    } catch (IOException expected) {
-      answer.add(3, (byte) 1, 1, 1, 0, Errors.NONE, null, null, new Region(100, 100));
-    }
-    List<String> read = new ArrayList<>();
-    read(body(answer), read);
-    assertThat(read)
-        .containsExactly(
-            entry(
-                1,
-                (byte) 1,
-                1,
-                1,
-                0,
-                Errors.NONE,
-                null,
-                CompactionState.NONE,
-                Arrays.copyOfRange(content, 0, 100)),
-            entry(
-                3,
-                (byte) 1,
-                1,
-                1,
-                0,
-                Errors.NONE,
-                null,
-                CompactionState.NONE,
-                Arrays.copyOfRange(content, 100, 200)));
-  }
-
   private static ByteBuffer damaged(ByteBuffer body, Random random) {
     byte[] bytes = new byte[body.remaining()];
     body.get(bytes);
@@ -239,12 +203,13 @@ class ExchangeFormatTest {
           random.nextInt(4) == 0
               ? new DivergingEpoch(anyInt(random) - 1, anyLong(random) - 1)
               : null;
-      Region region = null;
+      BaseRecords region = null;
       byte[] bytes = {};
       if (random.nextInt(3) > 0) {
         int size = 1 + random.nextInt(random.nextBoolean() ? 500 : 20_000);
         int from = random.nextInt(FILE_BYTES - size);
-        region = new Region(from, size);
+        Region stretch = new Region(from, size);
+        region = random.nextBoolean() ? stretch : RegionReader.read(stretch);
         bytes = Arrays.copyOfRange(content, from, from + size);
       }
       CompactionState compaction =

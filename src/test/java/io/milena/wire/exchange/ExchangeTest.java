@@ -439,6 +439,25 @@ class ExchangeTest {
   }
 
   @Test
+  void severalBlockedReplicasDoNotStopTheLink() {
+    LinkedBlockingQueue<Runnable> stuck = new LinkedBlockingQueue<>();
+    List<Sent> waiting = new ArrayList<>();
+    for (int p = 1; p < PARTITIONS; p++) {
+      int before = stuck.size();
+      replica(2, p).taking = stuck::add;
+      waiting.add(append(1, p, 100));
+      await("the replica has a response", () -> stuck.size() > before);
+      assertAcknowledged(List.of(append(1, 0, 100)));
+    }
+    for (int p = 1; p < PARTITIONS; p++) {
+      replica(2, p).taking = Runnable::run;
+    }
+    stuck.forEach(Runnable::run);
+    assertAcknowledged(waiting);
+    awaitEqual(1, 2, 3);
+  }
+
+  @Test
   void manySlowReplicasHoldLittleMemory() {
     LinkedBlockingQueue<Runnable> stuck = new LinkedBlockingQueue<>();
     for (int p = 0; p < PARTITIONS; p++) {

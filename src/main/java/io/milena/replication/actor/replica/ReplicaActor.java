@@ -23,6 +23,7 @@ import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.RecordBatch;
 import org.slf4j.Logger;
@@ -31,8 +32,8 @@ import org.slf4j.LoggerFactory;
 /**
  * One partition replica: the only writer of its log. {@link ReplicaSupervisor} creates it once the
  * log has been opened, so it starts recovered. It runs on the network loop that sends to it
- * whenever it is idle (see {@link CarrierExecutorConfigurator}), so nothing here blocks: flushes
- * and the removal of files run on other threads.
+ * whenever it is idle (see {@link CarrierExecutorConfigurator}), as a disk task: if a write blocks,
+ * another thread takes the loop over. Flushes and the removal of files run on other threads.
  *
  * <p>{@link ReplicaCore} has the rules. Order on an append: write, publish the view, acknowledge.
  * In fsync mode the view's high watermark and the acknowledgement wait for a flush that covers the
@@ -53,7 +54,8 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
    *
    * @param nodeId this node
    * @param io runs flushes that nobody waits for, and file removal
-   * @param flusher runs the flushes of fsync mode, see {@link FlushRounds}
+   * @param flushers returns the executor for the flushes of one replica in fsync mode, see {@link
+   *     FlushRounds}
    * @param checkpointSoon told when a crash should find another log start offset or recovery point
    * @param diskSpace told when an append finds none
    * @param onOffline told that a replica went offline, and of the failure of its log if it had one
@@ -63,7 +65,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
       int nodeId,
       Clock clock,
       Executor io,
-      Executor flusher,
+      Supplier<Executor> flushers,
       Runnable checkpointSoon,
       DiskSpace diskSpace,
       BiConsumer<ReplicaHandle, Optional<LogFailedException>> onOffline,
@@ -75,6 +77,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
   private final TimerScheduler<ReplicaCommand> timers;
   private final ReplicaCore core;
   private final ReplicaFlushes flushes;
+  private final Executor flusher;
   private final ExpiredFiles expiredFiles;
   private final EarlyBatches early = new EarlyBatches();
 
@@ -123,6 +126,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
             config,
             highWatermark,
             environment.inSync().apply(handle));
+    this.flusher = environment.flushers().get();
     this.flushes = new ReplicaFlushes(log, context.getSelf(), timers);
     this.expiredFiles = new ExpiredFiles(log, environment.clock(), environment.io(), timers);
     publish();
@@ -480,7 +484,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
   /** Starts a flush if acknowledgements, here or on the leader, are waiting for one. */
   private void flushIfAwaited() {
     if (core.awaitsFlush()) {
-      flushes.want(log.logEndOffset(), environment.flusher());
+      flushes.want(log.logEndOffset(), flusher);
     }
   }
 
@@ -506,7 +510,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
 
   private void onFlushDue() {
     if (log.recoveryPoint() < log.logEndOffset()) {
-      flushes.want(log.logEndOffset(), core.isFsync() ? environment.flusher() : environment.io());
+      flushes.want(log.logEndOffset(), core.isFsync() ? flusher : environment.io());
     }
   }
 
@@ -550,7 +554,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
     long now = environment.clock().wallClockMs();
     log.enforceRetention(now, core.highWatermark());
     log.removeExpiredProducers(now);
-    flushes.wantSealed(core.isFsync() ? environment.flusher() : environment.io());
+    flushes.wantSealed(core.isFsync() ? flusher : environment.io());
     publish();
     expiredFiles.schedule();
   }

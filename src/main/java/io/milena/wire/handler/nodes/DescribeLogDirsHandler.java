@@ -1,5 +1,6 @@
 package io.milena.wire.handler.nodes;
 
+import io.milena.common.DiskTasks;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaDirectory;
 import io.milena.replication.ReplicaView;
@@ -11,7 +12,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
@@ -56,7 +56,10 @@ public final class DescribeLogDirsHandler implements ApiHandler {
   @Override
   public CompletionStage<? extends ApiMessage> handle(RequestContext context, ApiMessage message) {
     context.requireOnCluster(AclOperation.DESCRIBE);
-    DescribeLogDirsRequestData request = (DescribeLogDirsRequestData) message;
+    return DiskTasks.supply(() -> describe((DescribeLogDirsRequestData) message));
+  }
+
+  private DescribeLogDirsResponseData describe(DescribeLogDirsRequestData request) {
     Collection<? extends Replica> asked = asked(request);
     List<LogDirectories.FutureLog> futures = directories.futureLogs();
     DescribeLogDirsResponseData response = new DescribeLogDirsResponseData();
@@ -73,7 +76,7 @@ public final class DescribeLogDirsHandler implements ApiHandler {
       }
       response.results().add(result);
     }
-    return CompletableFuture.completedStage(response);
+    return response;
   }
 
   /** Those that are on this node; null asks for all of them. */

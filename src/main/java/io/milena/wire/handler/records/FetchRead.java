@@ -1,5 +1,6 @@
 package io.milena.wire.handler.records;
 
+import io.milena.common.DiskTasks;
 import io.milena.log.segment.CheckBudget;
 import io.milena.log.segment.DamagedRecordsException;
 import io.milena.log.segment.FileRegion;
@@ -47,7 +48,7 @@ import org.slf4j.LoggerFactory;
 /**
  * One Fetch request being answered: reads published views, without asking an actor, and waits for
  * {@code min.bytes} only when it must. While it waits it holds a listener on each of its replicas
- * and one timer; what it reads runs on the connection's network thread only.
+ * and one timer. It waits on the connection's network thread, and reads the logs in a disk task.
  */
 final class FetchRead implements Runnable {
 
@@ -73,6 +74,9 @@ final class FetchRead implements Runnable {
   private List<Replica> watched = List.of();
   private ConnectionContext.@Nullable TimerTask timer;
   private boolean timedOut;
+
+  /** Set when the wait has ended. All other fields then belong to the disk task. */
+  private boolean isReading;
 
   /** Whether the last look ended at a partition that would be refused. */
   private boolean refuses;
@@ -159,7 +163,7 @@ final class FetchRead implements Runnable {
   public void run() {
     woken.set(false);
     try {
-      if (!answer.isDone() && (timedOut || enough())) {
+      if (!isReading && !answer.isDone() && (timedOut || enough())) {
         unwatch();
         complete();
       }
@@ -171,7 +175,7 @@ final class FetchRead implements Runnable {
   }
 
   private void abandon() {
-    if (!answer.isDone()) {
+    if (!isReading && !answer.isDone()) {
       unwatch();
       answer.cancel(false);
     }
@@ -230,45 +234,58 @@ final class FetchRead implements Runnable {
   }
 
   private void complete() {
-    FetchResponseData response = new FetchResponseData();
-    synchronized (monitor()) {
-      List<FetchPartitionState> withRecords = new ArrayList<>();
-      Map<Object, FetchableTopicResponse> topics = null; // Most answers are about one.
-      FetchableTopicResponse topic = null;
-      int remaining = maxBytes;
-      CheckBudget budget = new CheckBudget();
-      boolean first = true;
-      for (FetchPartitionState state : partitions.values()) {
-        PartitionData data = read(state, remaining, first, budget, response);
-        int bytes = data.records().sizeInBytes();
-        if (bytes > 0) {
-          first = false;
-          remaining = Math.max(0, remaining - bytes);
-          withRecords.add(state);
-        }
-        if (tellsNews(state, data) || !incremental) {
-          if (topic == null) {
-            topic = addTopic(response, state);
-          } else if (!isOf(topic, state)) {
-            if (topics == null) {
-              topics = new HashMap<>();
-              topics.put(nameOrId(topic.topic(), topic.topicId()), topic);
-            }
-            // In a session the partitions of a topic do not stay side by side.
-            topic =
-                topics.computeIfAbsent(
-                    nameOrId(state.key.topic(), state.key.topicId()),
-                    _ -> addTopic(response, state));
-          }
-          topic.partitions().add(data);
-        }
+    isReading = true;
+    DiskTasks.run(() -> {
+      try {
+        answer.complete(readAll());
+      } catch (RuntimeException | Error failure) {
+        answer.completeExceptionally(failure);
       }
-      if (session != null) {
-        response.setSessionId(session.id);
+    });
+  }
+
+  /** The session is not locked while the logs are read, because network threads also lock it. */
+  private FetchResponseData readAll() {
+    FetchPartitionState[] states;
+    synchronized (monitor()) {
+      states = partitions.values().toArray(new FetchPartitionState[partitions.size()]);
+    }
+    FetchResponseData response = new FetchResponseData();
+    List<FetchPartitionState> withRecords = new ArrayList<>();
+    Map<Object, FetchableTopicResponse> topics = null; // Most responses have one topic.
+    FetchableTopicResponse topic = null;
+    int remaining = maxBytes;
+    CheckBudget budget = new CheckBudget();
+    for (FetchPartitionState state : states) {
+      PartitionData data = read(state, remaining, withRecords.isEmpty(), budget, response);
+      int bytes = data.records().sizeInBytes();
+      if (bytes > 0) {
+        remaining = Math.max(0, remaining - bytes);
+        withRecords.add(state);
+      }
+      if (tellsNews(state, data) || !incremental) {
+        if (topic == null) {
+          topic = addTopic(response, state);
+        } else if (!isOf(topic, state)) {
+          if (topics == null) {
+            topics = new HashMap<>();
+            topics.put(nameOrId(topic.topic(), topic.topicId()), topic);
+          }
+          // In a session the partitions of a topic do not stay side by side.
+          topic =
+              topics.computeIfAbsent(
+                  nameOrId(state.key.topic(), state.key.topicId()), _ -> addTopic(response, state));
+        }
+        topic.partitions().add(data);
+      }
+    }
+    if (session != null) {
+      response.setSessionId(session.id);
+      synchronized (session) {
         rotate(session, withRecords);
       }
     }
-    answer.complete(response);
+    return response;
   }
 
   private static boolean isOf(FetchableTopicResponse topic, FetchPartitionState state) {
@@ -298,8 +315,9 @@ final class FetchRead implements Runnable {
       return;
     }
     for (FetchPartitionState state : served) {
-      session.partitions.remove(state.key);
-      session.partitions.put(state.key, state);
+      if (session.partitions.remove(state.key, state)) {
+        session.partitions.put(state.key, state);
+      }
     }
   }
 

@@ -1,5 +1,6 @@
 package io.milena.wire.handler.records;
 
+import io.milena.common.DiskTasks;
 import io.milena.log.segment.LogView;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaView;
@@ -83,7 +84,7 @@ public final class ListOffsetsHandler implements ApiHandler {
                 .flatMap(topic ->
                     topic.partitions().stream()
                         .map(asked -> new TopicPartition(topic.name(), asked.partitionIndex()))))
-        .thenApply(_ -> answer(context, request));
+        .thenApplyAsync(_ -> answer(context, request), DiskTasks::run);
   }
 
   private ListOffsetsResponseData answer(RequestContext context, ListOffsetsRequestData request) {

@@ -108,7 +108,7 @@ class ReplicaActorTest {
                     NODE,
                     Clock.system(),
                     io::add,
-                    io::add,
+                    () -> io::add,
                     recordsDeleted::incrementAndGet,
                     new DiskSpace(() -> CompletableFuture.completedStage(null), Clock.system()),
                     (_, _) -> {},
