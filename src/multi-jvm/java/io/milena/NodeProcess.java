@@ -1,6 +1,7 @@
 package io.milena;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -206,7 +207,7 @@ public final class NodeProcess implements AutoCloseable {
 
   /** What the node has printed in all its lives. */
   public String output() throws IOException {
-    return Files.readString(output);
+    return new String(Files.readAllBytes(output), StandardCharsets.UTF_8);
   }
 
   @Override

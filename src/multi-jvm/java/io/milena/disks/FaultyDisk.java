@@ -1,0 +1,108 @@
+package io.milena.disks;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.milena.FreePorts;
+import io.milena.NodeProcess;
+import io.milena.node.Await;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+
+/** Blocks or fails the file operations of a node, through src/multi-jvm/c/faulty_disk.c. */
+final class FaultyDisk {
+
+  static final int EIO = 5;
+  static final int ENOSPC = 28;
+
+  enum Operation {
+    WRITE,
+    READ,
+    SENDFILE,
+    OPEN,
+    FLUSH
+  }
+
+  private final Path directory;
+  private final Path library;
+  private final Path control;
+  private final Path hits;
+
+  /** Compiles the library into a directory that also holds the node's files. */
+  FaultyDisk(Path directory) throws Exception {
+    assumeTrue(Files.isExecutable(Path.of("/usr/bin/gcc")), "needs gcc and libc6-dev");
+    this.directory = Files.createDirectories(directory);
+    library = directory.resolve("faulty_disk.so");
+    control = directory.resolve("fault");
+    hits = directory.resolve("hits");
+    run(
+        "gcc",
+        "-shared",
+        "-fPIC",
+        "-o",
+        library.toString(),
+        "src/multi-jvm/c/faulty_disk.c",
+        "-ldl");
+  }
+
+  /** Runs a program, which must succeed. */
+  static void run(String... command) throws Exception {
+    Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
+    String output = new String(process.getInputStream().readAllBytes(), UTF_8);
+    assertThat(process.waitFor()).as(output).isZero();
+  }
+
+  /**
+   * Starts a node on this disk. It has one network loop, which all connections therefore share.
+   *
+   * @param environment further variables, as NAME=VALUE
+   */
+  NodeProcess startNode(List<String> environment, String... settings) throws Exception {
+    List<String> entry =
+        new ArrayList<>(
+            List.of(
+                "env",
+                "LD_PRELOAD=" + library,
+                "FAULTY_DISK=" + control,
+                "FAULTY_DISK_HITS=" + hits));
+    entry.addAll(environment);
+    NodeProcess node =
+        new NodeProcess(
+            directory.resolve("data"),
+            new NodeProcess.Place("127.0.0.1", FreePorts.next(), entry),
+            directory.resolve("output.txt"),
+            List.of(settings));
+    node.setting("milena.network.threads=1");
+    node.start();
+    return node;
+  }
+
+  /** Blocks an operation on all files of a topic until {@link #repair}. */
+  void block(Operation operation, String topic) throws IOException {
+    fail(operation, topic, 0);
+  }
+
+  /** Fails an operation on all files of a topic until {@link #repair}. */
+  void fail(Operation operation, String topic, int errno) throws IOException {
+    Files.writeString(hits, "");
+    String rule = operation.name().toLowerCase(Locale.ROOT) + " " + errno + " /" + topic + "-";
+    Path written = Files.writeString(directory.resolve("fault.new"), rule);
+    Files.move(written, control, StandardCopyOption.ATOMIC_MOVE);
+  }
+
+  void repair() throws IOException {
+    Files.deleteIfExists(control);
+  }
+
+  /** Waits until the fault has affected this many calls, and returns the names of their threads. */
+  List<String> awaitHits(int count) throws Exception {
+    Await.until(() -> Files.readAllLines(hits).size() >= count, count + " calls reach the fault");
+    return Files.readAllLines(hits);
+  }
+}
