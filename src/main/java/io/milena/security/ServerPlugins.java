@@ -75,8 +75,16 @@ public final class ServerPlugins implements AutoCloseable {
       return Class.forName(className.strip(), false, loader()).asSubclass(type);
     } catch (ClassNotFoundException missing) {
       throw new ConfigException(
-          "%s is %s, which was not found: put its jar and dependencies into %s (%s), or remove the setting"
-              .formatted(setting, className, describePath(), PATH_CONFIG));
+          "%s is %s, which was not found: put its jar and dependencies into %s (%s)%s"
+              .formatted(
+                  setting,
+                  className,
+                  describePath(),
+                  PATH_CONFIG,
+                  setting.equals(PluginAuthorizer.CONFIG)
+                      ? ", or use org.apache.kafka.metadata.authorizer.StandardAuthorizer for the"
+                            + " built-in ACLs"
+                      : ", or remove the setting"));
     } catch (ClassCastException wrongType) {
       throw new ConfigException(
           "%s is %s, which does not implement %s".formatted(setting, className, type.getName()));
