@@ -5,92 +5,115 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One thing that is coordinated, a group say: a deterministic machine without IO, clock or thread.
- * For one caller at a time.
+ * The state machine of one coordinated entity, such as a consumer group or a transactional ID. It is deterministic and uses no I/O, clock or threads. Implementations are not thread-safe.
  *
- * <p>Its life: {@link #replay} each of its stored records in the order of the log, once {@link
- * #resume}, then any number of {@link #handle}, {@link #onTimer}, {@link #appended} and the rest.
- * Each returns {@link Effects}. What it remembers changes by replayed records alone, which {@link
- * #appended} takes in for records of its own; everything else is gone with the coordinator.
+ * <p>The caller first passes each stored record to {@link #replay} in log order, then calls {@link #resume} once, and then calls {@link #handle}, {@link #onTimer}, {@link #appended} and the other event methods, each of which returns {@link Effects}. The durable state changes only by replaying records; {@link #appended} replays the records that the state machine itself has written. All other state is lost when the coordinator moves.
  */
 public interface Coordinated {
 
-  /** What it is known by: a group id, a transactional id. */
+  /**
+ * Returns the key of the entity, such as a group ID or a transactional ID.
+ */
   String key();
 
-  /** False for one of which nothing is known or stored: it need not be kept. */
+  /**
+ * Returns false if the entity has no stored or in-memory state, so that it can be discarded.
+ */
   boolean exists();
 
-  /** Whether what was stored goes on by itself once {@link #resume} was called. */
+  /**
+ * Returns whether the loaded state needs timers or tasks as soon as {@link #resume} is called.
+ */
   boolean isAtWork();
 
-  /** True when nothing waits and nothing can happen by itself: it needs no actor. */
+  /**
+ * Returns true if nothing is pending and no timer or task can change the state, so that the entity needs no actor.
+ */
   boolean isDormant();
 
-  /** Monotonic time at which to call {@link #onTimer}; {@link Long#MAX_VALUE} for never. */
+  /**
+ * Returns the monotonic time at which to call {@link #onTimer}, or {@link Long#MAX_VALUE} for never.
+ */
   long wakeAtMs();
 
-  /** How many writes are under way. */
+  /**
+ * Returns the number of appends in flight.
+ */
   int appendsUnderWay();
 
-  /** What {@link #listed} depends on: it is asked again when this differs; null if not listed. */
+  /**
+ * Returns the state that {@link #listed} depends on, or null if the entity is not listed. The listing entry is refreshed whenever this value changes.
+ */
   @Nullable Object listedState();
 
-  /** Its line in a listing of all there are, which never changes; empty when it is none. */
+  /**
+ * Returns the immutable entry for this entity in a listing, or empty if it is not listed.
+ */
   Optional<?> listed();
 
-  /** Takes a record of the log in. */
+  /**
+ * Applies a record from the log.
+ */
   void replay(CoordinatorRecord record);
 
   /**
-   * Takes in a record that was written within a transaction: it counts once that is committed, see
-   * {@link Notice.TransactionEnded}.
-   */
+ * Applies a record that was written in a transaction. It takes effect when the transaction commits; see {@link Notice.TransactionEnded}.
+ */
   default void replay(CoordinatorRecord record, long producerId) {
-    throw new IllegalStateException(key() + " has no records within transactions");
+    throw new IllegalStateException(key() + " does not support transactional records");
   }
 
-  /** Begins to coordinate, after the last stored record was replayed. */
+  /**
+ * Starts coordinating. Called after the last stored record has been replayed.
+ */
   Effects resume(Moment now);
 
   /**
-   * Serves a request.
-   *
-   * @param requestId names the request in {@link Effects#replies()}: 0 or more, unique among those
-   *     not yet answered
-   */
+ * Handles a request.
+ * @param requestId identifies the request in {@link Effects#replies()}. It is non-negative and unique among the pending requests.
+ */
   Effects handle(long requestId, CoordinatorRequest<?> request, Moment now);
 
   /**
-   * Reports what became of a write.
-   *
-   * @param error NONE, or why it failed
-   */
+ * Handles the outcome of an append.
+ * @param error NONE, or the reason why the append failed
+ */
   Effects appended(long appendId, Errors error, Moment now);
 
-  /** An errand is done. */
+  /**
+ * Handles the completion of a task.
+ */
   default Effects done(Errand errand, Moment now) {
-    throw new IllegalStateException(key() + " has not sent for " + errand);
+    throw new IllegalStateException(key() + " did not start the task " + errand);
   }
 
-  /** Does what is due. Early calls are fine. */
+  /**
+ * Handles the deadlines that have passed. It is safe to call this method early.
+ */
   Effects onTimer(Moment now);
 
-  /** Forgets what was kept for long enough. */
+  /**
+ * Removes state whose retention period has passed.
+ */
   Effects expire(Moment now);
 
-  /** Whether {@link #expire} would do something. */
+  /**
+ * Returns whether {@link #expire} would have any effect.
+ */
   boolean hasSomethingToExpire(Moment now);
 
-  /** Acts on what happened. */
+  /**
+ * Handles a cluster event.
+ */
   Effects take(Notice notice, Moment now);
 
-  /** Whether {@link #take} would do something. */
+  /**
+ * Returns whether {@link #take} would have any effect for this event.
+ */
   boolean isConcernedBy(Notice notice);
 
   /**
-   * This node coordinates it no longer. Requests whose writes are under way are answered by {@link
-   * #appended}.
-   */
+ * Stops coordinating because this node is no longer the coordinator. Requests with appends in flight get their responses from {@link #appended}.
+ */
   Effects stop();
 }

@@ -4,34 +4,40 @@ import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** One kind of coordinator: what it coordinates, and how its records look. Any thread. */
+/**
+ * A type of coordinator, which defines the entities that it coordinates and the format of their records. Implementations are thread-safe.
+ */
 public interface CoordinatorKind {
 
   CoordinatorSettings settings();
 
-  /** A thing of which nothing is known yet. */
+  /**
+ * Creates the state machine of an entity that has no state yet.
+ */
   Coordinated create(String key);
 
-  /** The key of a record. */
+  /**
+ * Serializes the key of a record.
+ */
   ByteBuffer encodeKey(CoordinatorRecord record);
 
-  /** The value of a record; null for a tombstone. */
+  /**
+ * Serializes the value of a record, or returns null for a tombstone.
+ */
   @Nullable ByteBuffer encodeValue(CoordinatorRecord record);
 
   /**
-   * Reads a record.
-   *
-   * @param value null for a tombstone
-   * @throws RuntimeException when the bytes are not what their version says
-   */
+ * Deserializes a record.
+ * @param value the value, or null for a tombstone
+ * @throws RuntimeException if the bytes do not match the format of their version
+ */
   CoordinatorRecord decode(ByteBuffer key, @Nullable ByteBuffer value);
 
   /**
-   * Begins an errand, and tries until it is done or cancelled.
-   *
-   * @param coordinatorEpoch the leadership in which it is wanted, that of the topic's partition
-   */
+ * Starts a task and retries it until it succeeds or the future is cancelled.
+ * @param coordinatorEpoch the leader epoch of the coordinator topic's partition in which the task was requested
+ */
   default CompletableFuture<Void> run(Errand errand, int coordinatorEpoch) {
-    throw new IllegalArgumentException(settings().topic() + " has no errands like " + errand);
+    throw new IllegalArgumentException(settings().topic() + " does not support the task " + errand);
   }
 }

@@ -3,14 +3,18 @@ package io.milena.coordinator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A record of a coordinator's topic: the only thing that changes what the coordinator remembers.
+ * A record in a coordinator's topic. A coordinator's durable state changes only through records.
  */
 public interface CoordinatorRecord {
 
-  /** Which of the coordinated things it is about: a group id, a transactional id. */
+  /**
+ * Returns the key of the entity that the record belongs to, such as a group ID or a transactional ID.
+ */
   String key();
 
-  /** What makes it unreadable to this release, for the log; null for a record that is known. */
+  /**
+ * Returns a description, for logging, of why this release cannot interpret the record, or null if it can.
+ */
   default @Nullable String unknown() {
     return null;
   }

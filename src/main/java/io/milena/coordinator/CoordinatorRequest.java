@@ -4,22 +4,24 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.protocol.Message;
 
 /**
- * Something that is asked of one coordinated thing, in Kafka's own message classes.
- *
- * @param <A> the answer, or the part of it that is about this thing
+ * A request for one coordinated entity, expressed in Kafka's message classes.
+ * @param <A> the type of the response, or of the part of the response that concerns this entity
  */
 public interface CoordinatorRequest<A extends Message> {
 
-  /** Which thing is asked: a group id, a transactional id. */
+  /**
+ * Returns the key of the target entity, such as a group ID or a transactional ID.
+ */
   String key();
 
-  /** The answer that says only that the request failed. */
+  /**
+ * Returns a response that contains only the given error.
+ */
   A refusal(Errors error);
 
   /**
-   * Whether clients may send any number of these without waiting for answers, so that they are
-   * refused while too many writes are under way.
-   */
+ * Returns whether this request is rejected while too many appends are in flight. This applies to requests that clients can send in any number without waiting for responses.
+ */
   default boolean isRefusedWhenBusy() {
     return false;
   }

@@ -3,14 +3,13 @@ package io.milena.coordinator;
 import java.util.Map;
 
 /**
- * The settings of one kind of coordinator that its shell goes by.
- *
- * @param topic name of the internal topic
- * @param partitions how many it is created with
- * @param replicationFactor it is to have, lowered to the number of nodes there are
- * @param topicConfigs of the topic, as it is created
+ * The settings that the coordinator actors need for one type of coordinator.
+ * @param topic the name of the internal topic
+ * @param partitions the number of partitions that the topic is created with
+ * @param replicationFactor the desired replication factor, which is capped at the number of nodes
+ * @param topicConfigs the configs that the topic is created with
  * @param writeTimeoutMs how long a write may wait for the in-sync replicas
- * @param expiryIntervalMs how often things are looked through for what has expired
+ * @param expiryIntervalMs the interval between checks for expired state
  */
 public record CoordinatorSettings(
     String topic,

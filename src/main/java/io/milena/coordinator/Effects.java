@@ -6,13 +6,13 @@ import org.apache.kafka.common.protocol.Message;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a coordinated thing wants done after a step: write {@code appends} in their order and report
- * each with {@link Coordinated#appended}; send {@code replies}, which wait for nothing further; run
- * {@code errands}. A reply that depends on a write is not here before that write is reported done.
+ * The actions that a state machine requests in a step. The caller writes the {@link #appends} in order and reports the outcome of each to {@link Coordinated#appended}, sends the {@link #replies} immediately, and starts the {@link #errands}. A response that depends on an append is emitted only after that append has been reported as complete.
  */
 public final class Effects {
 
-  /** In place of a request: nobody waits for an answer. */
+  /**
+ * The request ID that indicates that no client is waiting for a response.
+ */
   public static final long NOBODY = -1;
 
   private final List<Append> appends = new ArrayList<>(1);
@@ -20,12 +20,12 @@ public final class Effects {
   private final List<Errand> errands = new ArrayList<>(0);
 
   /**
-   * @param appendId to report the outcome with
-   * @param records to be written together, all or none
-   * @param producer within whose transaction they are written, if in one
-   * @param requiresSync whether every in-sync replica must flush the records before the append
-   *     completes
-   */
+ * A batch of records to append.
+ * @param appendId the ID to report the outcome with
+ * @param records the records to write atomically
+ * @param producer the producer in whose transaction the records are written, or null
+ * @param requiresSync whether every in-sync replica must flush the records before the append completes
+ */
   public record Append(
       long appendId,
       List<CoordinatorRecord> records,
@@ -33,40 +33,50 @@ public final class Effects {
       boolean requiresSync) {}
 
   /**
-   * A transactional producer in one of its epochs.
-   *
-   * @param verification says which of its transactions, where all have the same epoch; else 0
-   * @param isDurable whether its transaction must survive a power failure
-   */
+ * The ID and epoch of a transactional producer.
+ * @param verification identifies the transaction if all of the producer's transactions share one epoch; otherwise 0
+ * @param isDurable whether its transaction must survive a power failure
+ */
   public record Producer(long id, short epoch, long verification, boolean isDurable) {}
 
   /**
-   * @param requestId of the request that is answered
-   * @param response its response body
-   */
+ * A response to send.
+ * @param requestId the ID of the request
+ * @param response the response body
+ */
   public record Reply(long requestId, Message response) {}
 
-  /** To be written, in this order. */
+  /**
+ * Returns the appends to write, in order.
+ */
   public List<Append> appends() {
     return appends;
   }
 
-  /** To be sent, in this order. */
+  /**
+ * Returns the responses to send, in order.
+ */
   public List<Reply> replies() {
     return replies;
   }
 
-  /** To be begun. */
+  /**
+ * Returns the tasks to start.
+ */
   public List<Errand> errands() {
     return errands;
   }
 
-  /** Has records written. */
+  /**
+ * Appends records.
+ */
   public void append(long appendId, List<? extends CoordinatorRecord> records) {
     append(appendId, records, null);
   }
 
-  /** Has records written within a producer's transaction, if there is one. */
+  /**
+ * Appends records, within the producer's transaction if {@code producer} is not null.
+ */
   public void append(
       long appendId, List<? extends CoordinatorRecord> records, @Nullable Producer producer) {
     appends.add(
@@ -79,14 +89,18 @@ public final class Effects {
     appends.add(new Append(appendId, List.of(record), null, requiresSync));
   }
 
-  /** Answers a request, unless it is {@link #NOBODY}'s. */
+  /**
+ * Responds to a request. Does nothing if the request ID is {@link #NOBODY}.
+ */
   public void reply(long requestId, Message response) {
     if (requestId != NOBODY) {
       replies.add(new Reply(requestId, response));
     }
   }
 
-  /** Has something done elsewhere. */
+  /**
+ * Requests that a task be started.
+ */
   public void send(Errand errand) {
     errands.add(errand);
   }

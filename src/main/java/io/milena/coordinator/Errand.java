@@ -1,7 +1,6 @@
 package io.milena.coordinator;
 
 /**
- * Something that a coordinated thing needs done elsewhere, tried for as long as it takes. An errand
- * is a value: {@link Coordinated#done} is told the same one.
+ * Work that a state machine needs done outside its own partition, such as writing transaction markers. A task is retried until it succeeds. It is a value, and the same value is passed to {@link Coordinated#done} on completion.
  */
 public interface Errand {}

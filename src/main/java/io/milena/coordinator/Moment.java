@@ -1,9 +1,8 @@
 package io.milena.coordinator;
 
 /**
- * When something happens, as both clocks tell it.
- *
- * @param monotonicMs for deadlines: never goes backwards
- * @param wallClockMs for what is stored and shown: milliseconds since 1970
+ * A point in time on both the monotonic clock and the wall clock.
+ * @param monotonicMs the time used for deadlines, which never goes backwards
+ * @param wallClockMs the time used for stored and reported timestamps, in milliseconds since the Unix epoch
  */
 public record Moment(long monotonicMs, long wallClockMs) {}

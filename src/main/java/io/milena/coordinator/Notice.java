@@ -2,7 +2,9 @@ package io.milena.coordinator;
 
 import java.util.Set;
 
-/** What happened in the cluster that coordinated things may have to act on. */
+/**
+ * An event in the cluster that coordinated entities may have to react to.
+ */
 public sealed interface Notice {
 
   /** Topics were deleted. */
@@ -13,8 +15,7 @@ public sealed interface Notice {
   }
 
   /**
-   * A transaction ended in the partition that keeps these things: what was written within it counts
-   * from now on, or never will.
-   */
+ * A transaction has ended in the partition that stores the entities. The records written in it take effect if it committed, and are discarded if it aborted.
+ */
   record TransactionEnded(long producerId, boolean committed) implements Notice {}
 }

@@ -31,7 +31,9 @@ public final class RecordWriter {
     return int32((int) (value >>> 32)).int32((int) value);
   }
 
-  /** Unsigned, seven bits a byte, lowest first. */
+  /**
+ * Writes an unsigned varint: seven bits per byte, least significant first.
+ */
   public RecordWriter varint(int value) {
     int rest = value;
     while ((rest & ~0x7f) != 0) {
@@ -42,24 +44,30 @@ public final class RecordWriter {
     return this;
   }
 
-  /** Length as int16, then UTF-8. */
+  /**
+ * Writes the length as an int16, followed by the UTF-8 bytes.
+ */
   public RecordWriter string(String value) {
     byte[] utf8 = value.getBytes(StandardCharsets.UTF_8);
     if (utf8.length > Short.MAX_VALUE) {
       throw new IllegalArgumentException(
-          "string of " + utf8.length + " bytes does not fit an int16");
+          "A string of " + utf8.length + " bytes is too long for an int16 length");
     }
     int16(utf8.length);
     out.writeBytes(utf8);
     return this;
   }
 
-  /** As {@link #string}; length -1 for null. */
+  /**
+ * Writes a string like {@link #string}, or the length -1 for null.
+ */
   public RecordWriter nullableString(@Nullable String value) {
     return value == null ? int16(-1) : string(value);
   }
 
-  /** Length + 1 as varint, then UTF-8. */
+  /**
+ * Writes the length plus one as a varint, followed by the UTF-8 bytes.
+ */
   public RecordWriter compactString(String value) {
     byte[] utf8 = value.getBytes(StandardCharsets.UTF_8);
     varint(utf8.length + 1);
@@ -67,7 +75,9 @@ public final class RecordWriter {
     return this;
   }
 
-  /** Length as int32, then the bytes. */
+  /**
+ * Writes the length as an int32, followed by the bytes.
+ */
   public RecordWriter bytes(byte[] value) {
     int32(value.length);
     out.writeBytes(value);

@@ -2,12 +2,16 @@ package io.milena.coordinator;
 
 import org.apache.kafka.common.protocol.Errors;
 
-/** What the outcome of a coordinator's write means. */
+/**
+ * Interprets the error codes of a coordinator's writes.
+ */
 public final class WriteErrors {
 
   private WriteErrors() {}
 
-  /** True when the records are in the log even though the write was not acknowledged in time. */
+  /**
+ * Returns true if the records are in the log, even if the write was not acknowledged in time.
+ */
   public static boolean isInLog(Errors error) {
     return switch (error) {
       case NONE, REQUEST_TIMED_OUT, NOT_ENOUGH_REPLICAS_AFTER_APPEND -> true;
@@ -15,7 +19,9 @@ public final class WriteErrors {
     };
   }
 
-  /** What a client is told of a failed write. */
+  /**
+ * Maps the error of a failed write to the error that is returned to the client.
+ */
   public static Errors toClient(Errors error) {
     return switch (error) {
       case UNKNOWN_TOPIC_OR_PARTITION,

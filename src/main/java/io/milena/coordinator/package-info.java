@@ -1,11 +1,7 @@
 /**
- * What all coordinators have in common. A coordinator keeps what it knows of each of its things (a
- * group, a transactional id) in a partition of an internal topic, and works where that is led.
+ * The abstractions that all coordinators share. A coordinator stores the state of each of its entities (a group or a transactional ID) in a partition of an internal topic, and runs on the leader of that partition.
  *
- * <p>A new kind of coordinator is a machine ({@link io.milena.coordinator.Coordinated}), its
- * records and its requests, put together in a {@link io.milena.coordinator.CoordinatorKind}; the
- * actors in {@code coordinator.actor} do the rest: load, one writer, append, replicate, replay,
- * hand over.
+ * <p>A new type of coordinator consists of a state machine ({@link io.milena.coordinator.Coordinated}), its records and its requests, combined in a {@link io.milena.coordinator.CoordinatorKind}. The actors in {@code coordinator.actor} provide the rest: loading, a single writer per entity, appending, replication, replay and failover.
  */
 @NullMarked
 package io.milena.coordinator;

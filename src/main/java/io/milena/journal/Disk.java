@@ -5,15 +5,23 @@ import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 
-/** The durability of files: where tests count, delay and fail it. */
+/**
+ * The operations that make files durable. Tests replace them to count, delay and fail flushes.
+ */
 interface Disk {
-  /** Returns once the file's bytes, and its length, will survive a loss of power. */
+  /**
+ * Blocks until the file's content and length will survive a power failure.
+ */
   void force(FileChannel channel) throws IOException;
 
-  /** Returns once names created, moved or deleted in a directory will survive it. */
+  /**
+ * Blocks until the files created, renamed or deleted in the directory will survive a power failure.
+ */
   void forceDirectory(Path directory) throws IOException;
 
-  /** The machine's. */
+  /**
+ * The implementation that uses the real file system.
+ */
   Disk REAL =
       new Disk() {
         @Override

@@ -21,31 +21,36 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The events of all persistent actors of a node, in one sequence of segment files. One thread
- * writes: it takes everything that waits, writes it with one call and makes it durable with one
- * flush (group commit); only then are the writes answered. Any thread may call.
+ * Stores the events of all persistent actors of a node in one sequence of segment files. A single writer thread takes all pending requests, writes them with one call, makes them durable with one flush (group commit), and only then completes them. This class is thread-safe.
  *
- * <p>A write for which there is no space, or no file, is refused and taken back: the journal goes
- * on, and the next write may find some. Any other failure leaves it unknown what is on the disk, so
- * after one every request is refused until the journal is opened anew. A segment is deleted once
- * nothing in it is live.
+ * <p>A write that fails for lack of disk space or file descriptors is rolled back and rejected. The journal remains usable, and the next write may succeed. After any other failure the state on disk is unknown, so all requests are rejected until the journal is reopened. A segment is deleted once it contains no live events.
  */
 final class EventJournal implements Closeable {
-  /** Requests that may wait for the writer; more are refused. An actor has one at a time. */
+  /**
+ * The maximum number of requests queued for the writer; further ones are rejected. Each actor has at most one outstanding.
+ */
   static final int WAITING_MAX = 65_536;
 
-  /** Requests taken at a time: an upper bound for what one flush has to carry. */
+  /**
+ * The maximum number of requests in one group commit, which bounds the size of a flush.
+ */
   private static final int GROUP_MAX = 1_024;
 
-  /** Frames read at a time, so that a long replay does not keep writers waiting. */
+  /**
+ * The number of frames read at a time, so that a long replay does not block writes.
+ */
   private static final int REPLAY_FRAMES = 64;
 
-  /** Some hundred changes of metadata, each of 100 to 300 bytes. */
+  /**
+ * The preallocated space, enough for several hundred metadata changes of 100 to 300 bytes each.
+ */
   static final int RESERVE_BYTES = 128 << 10;
 
   private static final Logger LOG = LoggerFactory.getLogger(EventJournal.class);
 
-  /** Something for the writer thread to do. */
+  /**
+ * A request for the writer thread.
+ */
   private sealed interface Request {
     CompletableFuture<?> reply();
   }
@@ -61,7 +66,9 @@ final class EventJournal implements Closeable {
 
   private record Stop(CompletableFuture<@Nullable Void> reply) implements Request {}
 
-  /** Nothing of the write is in the journal. */
+  /**
+ * A write failed for lack of disk space or file descriptors, and left nothing in the journal.
+ */
   private static final class ShortException extends IOException {
     private static final long serialVersionUID = 1;
 
@@ -69,7 +76,9 @@ final class EventJournal implements Closeable {
       super(shortage.remedy(), cause);
     }
 
-    /** The failure, as this where something was lacking. */
+    /**
+ * Wraps the failure if a resource shortage caused it, and otherwise returns it unchanged.
+ */
     static IOException of(IOException failure) {
       Shortage shortage = Shortage.of(failure);
       return shortage == null ? failure : new ShortException(shortage, failure);
@@ -92,23 +101,28 @@ final class EventJournal implements Closeable {
   private final CompletableFuture<IOException> failed = new CompletableFuture<>();
   private volatile boolean isClosed;
 
-  /** The last write found no space, or no file. The writer's alone. */
+  /**
+ * Whether the last write failed for lack of disk space or file descriptors. Writer thread only.
+ */
   private boolean isFull;
 
-  /** The directory names the active segment, also after a crash. The writer's alone. */
+  /**
+ * Whether the active segment's directory entry is durable. Writer thread only.
+ */
   private boolean isNamed = true;
 
-  /** There was no space for the reserve. The writer's alone. */
+  /**
+ * Whether the last attempt to preallocate the reserve failed for lack of space. Writer thread only.
+ */
   private boolean isShort;
 
   private final Thread writer;
 
   /**
-   * Opens a journal: reads its segments and cuts off a torn last write.
-   *
-   * @param segmentBytes size from which on a new segment is begun
-   * @throws JournalDamagedException where something is damaged that was acknowledged
-   */
+ * Opens a journal. Reads its segments and truncates a torn final write.
+ * @param segmentBytes the size at which a new segment is rolled
+ * @throws JournalDamagedException if acknowledged data is corrupt
+ */
   EventJournal(Path directory, int segmentBytes, Disk disk) throws IOException {
     this.directory = Files.createDirectories(directory);
     this.segmentBytes = segmentBytes;
@@ -124,7 +138,9 @@ final class EventJournal implements Closeable {
     writer.start();
   }
 
-  /** Appends events, all or none; done when they are durable. */
+  /**
+ * Appends events atomically. The future completes when they are durable.
+ */
   CompletableFuture<@Nullable Void> write(String persistenceId, List<StoredEvent> events) {
     var reply = new CompletableFuture<@Nullable Void>();
     var frame = new JournalFrame.Events(persistenceId, List.copyOf(events));
@@ -132,14 +148,18 @@ final class EventJournal implements Closeable {
     return reply;
   }
 
-  /** Deletes events up to one, inclusive; done when that is durable. */
+  /**
+ * Deletes the events up to and including {@code to}. The future completes when the deletion is durable.
+ */
   CompletableFuture<@Nullable Void> deleteTo(String persistenceId, long to) {
     var reply = new CompletableFuture<@Nullable Void>();
     enqueue(new Delete(persistenceId, to, reply));
     return reply;
   }
 
-  /** The highest sequence number ever used, 0 for none; after all writes that came before. */
+  /**
+ * Returns the highest sequence number ever used, or 0 if there is none. The result reflects all earlier writes.
+ */
   CompletableFuture<Long> highest(String persistenceId) {
     var reply = new CompletableFuture<Long>();
     enqueue(new Query(() -> reply.complete(index.highest(persistenceId)), reply));
@@ -147,12 +167,11 @@ final class EventJournal implements Closeable {
   }
 
   /**
-   * Hands out events in order, on other threads than the writer's.
-   *
-   * @param from inclusive
-   * @param to inclusive
-   * @param countMax at most so many
-   */
+ * Passes events to the consumer in order. The consumer is not called on the writer thread.
+ * @param from the first sequence number, inclusive
+ * @param to the last sequence number, inclusive
+ * @param countMax the maximum number of events
+ */
   CompletableFuture<@Nullable Void> replay(
       String persistenceId, long from, long to, long countMax, Consumer<StoredEvent> consumer) {
     if (from > to || countMax <= 0) {
@@ -177,7 +196,9 @@ final class EventJournal implements Closeable {
     });
   }
 
-  /** Waits for what was asked before, then lets go of the files. */
+  /**
+ * Waits for the pending requests to complete, then closes the files.
+ */
   @Override
   public void close() {
     if (isClosed) {
@@ -207,7 +228,7 @@ final class EventJournal implements Closeable {
           .reply()
           .completeExceptionally(
               new IllegalStateException(
-                  WAITING_MAX + " requests wait for journal " + directory + ": too slow a disk?"));
+                  WAITING_MAX + " requests are already queued for journal " + directory + "; the disk may be too slow"));
     }
   }
 
@@ -226,7 +247,9 @@ final class EventJournal implements Closeable {
     }
   }
 
-  /** Serves a group; says whether it held the request to stop. */
+  /**
+ * Processes a group of requests and returns whether it contained the stop request.
+ */
   private boolean serve(List<Request> group) {
     IOException earlier = failure;
     try {
@@ -249,7 +272,7 @@ final class EventJournal implements Closeable {
     } catch (ShortException e) {
       refuseForNow(group, e);
     } catch (IOException | RuntimeException | Error e) {
-      // Even an Error: a writer that ended silently would leave every later request waiting.
+      // Catch Error too: if the writer thread died silently, every later request would hang.
       fail(group, e instanceof IOException io ? io : new IOException(e));
     }
     for (Request request : group) {
@@ -286,7 +309,9 @@ final class EventJournal implements Closeable {
     append(frames, encoded);
   }
 
-  /** The highest sequence number, including what is about to be written. */
+  /**
+ * Returns the highest sequence number, including the frames that are about to be written.
+ */
   private long highestWith(List<JournalFrame> frames, String persistenceId) {
     long highest = index.highest(persistenceId);
     for (JournalFrame frame : frames) {
@@ -310,7 +335,7 @@ final class EventJournal implements Closeable {
     disk.force(active.channel());
     if (isFull) {
       isFull = false;
-      LOG.info("Journal {} can be written again and goes on", directory);
+      LOG.info("Journal {} is writable again", directory);
     }
     for (int i = 0; i < locations.length; i++) {
       index.add(frames.get(i), locations[i]);
@@ -318,11 +343,9 @@ final class EventJournal implements Closeable {
   }
 
   /**
-   * Sees to it that there is a reserve: what frees a full disk, such as the deletion of a topic,
-   * has to be written first (etcd preallocates its log for the same reason).
-   *
-   * @return false when there is no space for it: no new segment can be begun either
-   */
+ * Ensures that the active segment has preallocated space. An operation that frees a full disk, such as deleting a topic, must itself be written first. (etcd preallocates its log for the same reason.)
+ * @return false if there is no space for the reserve, in which case no new segment can be rolled either
+ */
   private boolean keepReserve() throws IOException {
     if (active.reservedBytes() >= RESERVE_BYTES / 2) {
       return true;
@@ -338,8 +361,7 @@ final class EventJournal implements Closeable {
       if (!isShort) {
         isShort = true;
         LOG.warn(
-            "Journal {} finds no space and goes on with {} bytes it had reserved, which are meant"
-                + " for deleting topics or shortening their retention",
+            "Journal {} is out of disk space and is using its remaining {} reserved bytes, which" + " are intended for deleting topics or reducing their retention",
             directory,
             active.reservedBytes());
       }
@@ -347,7 +369,9 @@ final class EventJournal implements Closeable {
     }
   }
 
-  /** Writes frames at the end, not yet forced; where there is no space, leaves no part of them. */
+  /**
+ * Appends frames without flushing them. If the disk is full, the partial write is rolled back.
+ */
   private JournalSegment.Location[] write(ByteBuffer[] encoded) throws IOException {
     JournalSegment.End before = active.end();
     try {
@@ -356,13 +380,16 @@ final class EventJournal implements Closeable {
       if (Shortage.of(e) == null) {
         throw e;
       }
-      // What was written is only in the page cache and unread: taking it back leaves no doubt.
+      // The partial write is only in the page cache and has not been read, so it is safe to roll
+      // back.
       active.restore(before);
       throw ShortException.of(e);
     }
   }
 
-  /** Begins a new segment; where none can be had just now the active one goes on. */
+  /**
+ * Rolls a new segment. If a resource shortage prevents that, the current segment stays active.
+ */
   private void roll() throws IOException {
     active.trim();
     disk.force(active.channel());
@@ -379,7 +406,9 @@ final class EventJournal implements Closeable {
     keepReserve();
   }
 
-  /** Sees to it that a crash does not take a new segment with what is written to it. */
+  /**
+ * Flushes the directory after a roll, so that a crash cannot lose the new segment and its content.
+ */
   private void name() throws IOException {
     if (!isNamed) {
       try {
@@ -391,7 +420,9 @@ final class EventJournal implements Closeable {
     }
   }
 
-  /** Deletes sealed segments without anything live, after saving the notes that only they hold. */
+  /**
+ * Deletes sealed segments that have no live events, after rewriting the deletion markers that only they contain.
+ */
   private void reclaim() throws IOException {
     for (JournalSegment segment : List.copyOf(sealed)) {
       if (segment.liveFrames == 0) {
@@ -422,7 +453,7 @@ final class EventJournal implements Closeable {
     try {
       query.action().run();
     } catch (IOException | RuntimeException e) {
-      // A frame that cannot be read concerns its own actor only.
+      // An unreadable frame affects only the actor that it belongs to.
       query.reply().completeExceptionally(e);
     }
   }
@@ -431,7 +462,7 @@ final class EventJournal implements Closeable {
     if (!isFull) {
       isFull = true;
       LOG.error(
-          "Journal {} cannot be written, which is tried again with each change: {}",
+          "Failed to write to journal {}; the next change will try again: {}",
           directory,
           cause.getMessage());
     }
@@ -449,7 +480,9 @@ final class EventJournal implements Closeable {
     }
   }
 
-  /** Completes with the failure once the journal refuses everything, but for lack of space. */
+  /**
+ * Returns a stage that completes with the cause when the journal fails permanently. Lack of disk space is not a permanent failure.
+ */
   CompletionStage<IOException> failed() {
     return failed;
   }
@@ -457,7 +490,7 @@ final class EventJournal implements Closeable {
   private void fail(List<Request> group, IOException cause) {
     failure = cause;
     failed.complete(cause);
-    LOG.error("Journal {} cannot be written and refuses everything from now on", directory, cause);
+    LOG.error("Failed to write to journal {}; it will reject all further requests", directory, cause);
     refuse(group, cause);
   }
 
@@ -483,10 +516,10 @@ final class EventJournal implements Closeable {
         segment.endsAt(intactBytes);
       } else if (intactBytes < segment.sizeBytes()) {
         if (!isLast || isAcknowledged(segment, intactBytes)) {
-          throw new JournalDamagedException(segment.file() + " is damaged at byte " + intactBytes);
+          throw new JournalDamagedException(segment.file() + " is corrupt at byte " + intactBytes);
         }
         LOG.warn(
-            "{}: dropped {} bytes of a write that was cut off and never acknowledged",
+            "Truncating {}: discarding {} bytes of an incomplete write that was never acknowledged",
             segment.file(),
             segment.sizeBytes() - intactBytes);
         segment.truncate(intactBytes);
@@ -503,10 +536,8 @@ final class EventJournal implements Closeable {
   }
 
   /**
-   * Whether a frame that is not intact had been acknowledged, and so is no write that was cut off.
-   * An actor writes one event after the other: where one follows behind the damage and the one
-   * before it is missing, that one, and all before it, had been on disk.
-   */
+ * Returns whether a corrupt frame had been acknowledged, and so is not a torn write. An actor writes its events one at a time. If one of its events follows the corrupt frame and the preceding event is missing, then that preceding event and everything before it had been durable.
+ */
   private boolean isAcknowledged(JournalSegment segment, long damagedFrame) throws IOException {
     var missing = new ArrayList<JournalFrame>();
     segment.scan(
@@ -529,7 +560,7 @@ final class EventJournal implements Closeable {
       active.close();
       lockChannel.close();
     } catch (IOException e) {
-      LOG.warn("Closing journal {} failed", directory, e);
+      LOG.warn("Failed to close journal {}", directory, e);
     }
   }
 
@@ -543,7 +574,7 @@ final class EventJournal implements Closeable {
         return channel;
       }
     } catch (OverlappingFileLockException _) {
-      // Held by this process: refused as if by another.
+      // This process already holds the lock. Fail as if another process held it.
     }
     channel.close();
     throw new IOException(

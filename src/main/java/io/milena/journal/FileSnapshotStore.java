@@ -22,10 +22,9 @@ import scala.concurrent.Future;
 import scala.jdk.javaapi.FutureConverters;
 
 /**
- * Akka Persistence snapshot store {@code milena.snapshot-store}: a file a snapshot, there as a
- * whole or not at all. A damaged one is passed over for the one before it.
+ * The Akka Persistence snapshot store {@code milena.snapshot-store}. Each snapshot is one file that is written atomically. If a snapshot is corrupt, the previous one is loaded instead.
  *
- * <p>Configuration: {@code dir}; empty means {@code snapshots} below {@code milena.journal.dir}.
+ * <p>The setting {@code dir} specifies the directory. If it is empty, the directory is {@code snapshots} under {@code milena.journal.dir}.
  */
 public final class FileSnapshotStore extends SnapshotStore {
   private static final Logger LOG = LoggerFactory.getLogger(FileSnapshotStore.class);
@@ -55,7 +54,7 @@ public final class FileSnapshotStore extends SnapshotStore {
 
   @Override
   public Future<@Nullable Void> doDeleteAsync(SnapshotMetadata metadata) {
-    // A timestamp of 0 is Akka's way to say: whatever its time was.
+    // In Akka, a timestamp of 0 matches any timestamp.
     return delete(
         metadata.persistenceId(),
         name ->
@@ -80,7 +79,7 @@ public final class FileSnapshotStore extends SnapshotStore {
                   new SnapshotMetadata(persistenceId, name.sequenceNumber(), name.timestampMs()),
                   snapshot.data()));
         } catch (JournalDamagedException e) {
-          LOG.warn("{}; the one before it is used", e.getMessage());
+          LOG.warn("{}; falling back to the previous snapshot", e.getMessage());
         }
       }
     }

@@ -1,6 +1,8 @@
 package io.milena.journal;
 
-/** A journal or snapshot file does not hold what was written to it; its message names the place. */
+/**
+ * Thrown when a journal or snapshot file is corrupt. The message identifies the location.
+ */
 public final class JournalDamagedException extends RuntimeException {
   JournalDamagedException(String message) {
     super(message);

@@ -3,7 +3,6 @@ package io.milena.journal;
 import java.nio.file.Path;
 
 /**
- * A journal could not be opened, or not be written, and not for lack of space: it refuses
- * everything from now on. Published once on the event stream of the actor system.
+ * Reports that a journal could not be opened, or that a write failed for a reason other than lack of space. The journal rejects all further requests. This event is published once on the actor system's event stream.
  */
 public record JournalFailed(Path directory, Exception cause) {}

@@ -8,10 +8,10 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * What is written or lost as one: the events of an atomic write, or a note of what was deleted.
+ * The unit of atomicity in the journal: either the events of one atomic write, or a deletion marker.
  *
  * <pre>
- * bytes  what
+ * bytes  field
  * 4      length of the body
  * 4      CRC-32C of the body
  * 1      kind: 1 events, 2 deletion        ┐
@@ -23,25 +23,34 @@ import java.util.zip.CRC32C;
 sealed interface JournalFrame {
   int HEADER_BYTES = 8;
 
-  /** Larger lengths are damage, not frames. */
+  /**
+ * The maximum size of a frame body. A larger length indicates corruption.
+ */
   int BODY_BYTES_MAX = 512 * 1024 * 1024;
 
   byte EVENTS = 1;
   byte DELETION = 2;
 
-  /** Whose. */
+  /**
+ * Returns the ID of the persistent actor that this frame belongs to.
+ */
   String persistenceId();
 
-  /** Events in ascending order of sequence number; at least one. */
+  /**
+ * One or more events in ascending order of sequence number.
+ */
   record Events(String persistenceId, List<StoredEvent> events) implements JournalFrame {}
 
   /**
-   * @param deletedTo events up to this one, inclusive, are gone
-   * @param highest sequence number ever used, which outlives its event
-   */
+ * A deletion marker.
+ * @param deletedTo the sequence number of the last deleted event
+ * @param highest the highest sequence number ever used, which must be remembered after its event is deleted
+ */
   record Deletion(String persistenceId, long deletedTo, long highest) implements JournalFrame {}
 
-  /** Header and body, ready to be written. */
+  /**
+ * Returns the serialized header and body, ready to be written.
+ */
   default ByteBuffer encode() {
     byte[] id = persistenceId().getBytes(UTF_8);
     if (id.length > 0xFFFF) {
@@ -82,12 +91,16 @@ sealed interface JournalFrame {
     return buffer;
   }
 
-  /** Whether the buffer, which holds a whole frame, is as it was written. */
+  /**
+ * Returns whether the checksum of the complete frame in the buffer is valid.
+ */
   static boolean isIntact(ByteBuffer frame) {
     return frame.getInt(4) == checksum(frame);
   }
 
-  /** Reads a whole, intact frame. */
+  /**
+ * Deserializes a complete frame whose checksum is valid.
+ */
   static JournalFrame decode(ByteBuffer frame) {
     var body = frame.duplicate().position(HEADER_BYTES);
     byte kind = body.get();

@@ -9,17 +9,20 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where the events of each persistent actor are: built by reading all segments at the start, then
- * kept. Belongs to the journal's writer thread.
+ * The in-memory index of each persistent actor's events. It is built by scanning all segments at startup and updated on every write. It is confined to the journal's writer thread.
  */
 final class JournalIndex {
-  /** What is known of one actor. */
+  /**
+ * The index state of one actor.
+ */
   private static final class Stream {
     long highest;
     long deletedTo;
     @Nullable JournalSegment segmentOfDeletion;
 
-    /** Frames that hold something that was not deleted, by last sequence number. */
+    /**
+ * The frames that contain at least one live event, by their last sequence number.
+ */
     final TreeMap<Long, Location> live = new TreeMap<>();
   }
 
@@ -60,7 +63,9 @@ final class JournalIndex {
     return stream == null ? 0 : stream.deletedTo;
   }
 
-  /** The first frames, at most so many, that hold something from a sequence number on. */
+  /**
+ * Returns the first {@code countMax} frames that contain events at or after the given sequence number.
+ */
   List<Location> locate(String persistenceId, long from, int countMax) {
     Stream stream = streams.get(persistenceId);
     return stream == null
@@ -68,7 +73,9 @@ final class JournalIndex {
         : stream.live.tailMap(from, true).values().stream().limit(countMax).toList();
   }
 
-  /** The notes of deletion that only this segment holds. */
+  /**
+ * Returns the deletion markers that only this segment contains.
+ */
   List<JournalFrame.Deletion> deletionsIn(JournalSegment segment) {
     var deletions = new ArrayList<JournalFrame.Deletion>();
     streams.forEach((persistenceId, stream) -> {

@@ -10,11 +10,15 @@ import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.function.BiConsumer;
 
-/** One file of frames; the last one of a journal is written to, the others are sealed. */
+/**
+ * A file of journal frames. Only the last segment of a journal is written to; the others are sealed.
+ */
 final class JournalSegment implements Closeable {
   private static final String SUFFIX = ".journal";
 
-  /** Where a frame is. */
+  /**
+ * The location of a frame.
+ */
   record Location(JournalSegment segment, long positionBytes, int sizeBytes) {}
 
   private final long number;
@@ -22,10 +26,14 @@ final class JournalSegment implements Closeable {
   private final FileChannel channel;
   private long sizeBytes;
 
-  /** Exclusive end of the file: what lies behind the frames are zeros, see {@link #reserve}. */
+  /**
+ * The size of the file. The space after the frames is filled with zeros; see {@link #reserve}.
+ */
   private long reservedTo;
 
-  /** Frames of events that were not deleted; kept by {@link JournalIndex}. */
+  /**
+ * The number of frames with events that are not deleted. Maintained by {@link JournalIndex}.
+ */
   int liveFrames;
 
   private JournalSegment(long number, Path file, FileChannel channel) throws IOException {
@@ -45,7 +53,9 @@ final class JournalSegment implements Closeable {
             file, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE));
   }
 
-  /** Numbers of the segments in a directory, ascending. */
+  /**
+ * Returns the numbers of the segments in a directory, in ascending order.
+ */
   static List<Long> numbersIn(Path directory) throws IOException {
     try (var files = Files.list(directory)) {
       return files
@@ -74,10 +84,9 @@ final class JournalSegment implements Closeable {
   }
 
   /**
-   * Visits every frame from a position on, where one begins.
-   *
-   * @return where the whole, intact frames end; what follows them is a torn write, or damage
-   */
+ * Visits every frame starting at {@code from}, which must be a frame boundary.
+ * @return the position after the last complete and valid frame. Any data after it is a torn write or corruption.
+ */
   long scan(long from, BiConsumer<JournalFrame, Location> visitor) throws IOException {
     var bytes = ByteBuffer.allocate(Math.toIntExact(sizeBytes));
     readFully(bytes, 0);
@@ -100,9 +109,8 @@ final class JournalSegment implements Closeable {
   }
 
   /**
-   * Where the frame behind a damaged one begins, if the damage has spared the length of that one;
-   * else the end.
-   */
+ * Returns the position of the frame after a corrupt frame if the corrupt frame's length is plausible, and otherwise the end of the segment.
+ */
   long behind(long damagedFrame) throws IOException {
     var header = ByteBuffer.allocate(JournalFrame.HEADER_BYTES);
     readFully(header, damagedFrame);
@@ -110,14 +118,18 @@ final class JournalSegment implements Closeable {
     return end > damagedFrame && end < sizeBytes ? end : sizeBytes;
   }
 
-  /** Cuts off what follows the last intact frame. */
+  /**
+ * Truncates the file to the given size.
+ */
   void truncate(long toBytes) throws IOException {
     channel.truncate(toBytes);
     sizeBytes = toBytes;
     reservedTo = toBytes;
   }
 
-  /** Whether there is nothing but zeros from a position on: a reserve that was not used up. */
+  /**
+ * Returns whether the file contains only zeros from the position on, which indicates an unused reserve.
+ */
   boolean isZeroFrom(long position) throws IOException {
     var bytes = ByteBuffer.allocate(Math.toIntExact(sizeBytes - position));
     readFully(bytes, position);
@@ -130,22 +142,24 @@ final class JournalSegment implements Closeable {
     return true;
   }
 
-  /** The frames end here; what follows is a reserve. */
+  /**
+ * Sets the position at which the frames end. The rest of the file is the reserve.
+ */
   void endsAt(long position) {
     sizeBytes = position;
   }
 
-  /** Bytes that can be written without the file system having to find space. */
+  /**
+ * Returns the number of bytes that can be written without the file system allocating space.
+ */
   long reservedBytes() {
     return reservedTo - sizeBytes;
   }
 
   /**
-   * Writes zeros behind the frames, so that there is space for more when there is none elsewhere.
-   * Where the file system overwrites in place, that is: one that copies on write needs some.
-   *
-   * @throws IOException also on a full disk, which may have given a part
-   */
+ * Preallocates space by writing zeros after the frames, so that appends still succeed when the disk is full. This works only on file systems that overwrite in place; a copy-on-write file system still needs free space.
+ * @throws IOException if the write fails, for example on a full disk. Part of the space may have been reserved.
+ */
   void reserve(int bytes) throws IOException {
     long to = sizeBytes + bytes;
     while (reservedTo < to) {
@@ -153,19 +167,25 @@ final class JournalSegment implements Closeable {
     }
   }
 
-  /** Writes zeros from a position on, as many as are written at once; returns how many. */
+  /**
+ * Writes zeros at a position with a single call and returns the number of bytes written.
+ */
   private int zero(long from, long to) throws IOException {
     return channel.write(ByteBuffer.allocate((int) Math.min(64 << 10, to - from)), from);
   }
 
-  /** What a write for which there was no space has to leave as it was. */
+  /**
+ * The end of the frames and of the reserve, to be restored if a write fails for lack of space.
+ */
   record End(long sizeBytes, long reservedTo) {}
 
   End end() {
     return new End(sizeBytes, reservedTo);
   }
 
-  /** Takes back what was written since, and keeps the reserve that there was. */
+  /**
+ * Rolls back everything written since {@code before} and restores the reserve.
+ */
   void restore(End before) throws IOException {
     long writtenTo = Math.min(sizeBytes, before.reservedTo());
     truncate(before.reservedTo());
@@ -175,14 +195,18 @@ final class JournalSegment implements Closeable {
     }
   }
 
-  /** Gives a reserve back: a sealed segment ends with its last frame. */
+  /**
+ * Releases the reserve, because a sealed segment must end with its last frame.
+ */
   void trim() throws IOException {
     if (reservedTo > sizeBytes) {
       truncate(sizeBytes);
     }
   }
 
-  /** Writes frames at the end, not yet forced; each location as if it were. */
+  /**
+ * Appends frames without flushing them and returns their locations.
+ */
   Location[] append(ByteBuffer[] frames) throws IOException {
     var locations = new Location[frames.length];
     long position = sizeBytes;
@@ -207,7 +231,7 @@ final class JournalSegment implements Closeable {
             && frame.getInt(0) == location.sizeBytes() - JournalFrame.HEADER_BYTES
             && JournalFrame.isIntact(frame);
     if (!isWhole) {
-      throw new JournalDamagedException(file + " is damaged at byte " + location.positionBytes());
+      throw new JournalDamagedException(file + " is corrupt at byte " + location.positionBytes());
     }
     return JournalFrame.decode(frame);
   }

@@ -21,11 +21,9 @@ import scala.jdk.javaapi.CollectionConverters;
 import scala.jdk.javaapi.FutureConverters;
 
 /**
- * Akka Persistence journal {@code milena.journal}: an event is acknowledged once it is on disk, and
- * all that wait share one flush. Events are stored by Akka's own serialisation, so with serializer
- * id, manifest, writer and timestamp.
+ * The Akka Persistence journal {@code milena.journal}. An event is acknowledged once it is durable, and concurrent writes share one flush. Events are stored with Akka's serialization, so they include the serializer ID, manifest, writer ID and timestamp.
  *
- * <p>Configuration: {@code dir}, a directory of its own; {@code segment-bytes}.
+ * <p>The settings are {@code dir}, a directory that only this journal uses, and {@code segment-bytes}.
  */
 public final class SegmentJournal extends AsyncWriteJournal {
   private final Serialization serialization = SerializationExtension.get(context().system());
@@ -92,13 +90,15 @@ public final class SegmentJournal extends AsyncWriteJournal {
     return FutureConverters.asScala(journal.highest(persistenceId));
   }
 
-  /** A payload that cannot be serialised is rejected; a disk that fails fails the actor. */
+  /**
+ * Writes the events. A payload that cannot be serialized is rejected, whereas a disk failure fails the actor.
+ */
   private CompletableFuture<Optional<Exception>> write(AtomicWrite message) {
     List<StoredEvent> events;
     try {
       events = serialize(message);
     } catch (Exception e) {
-      // Scala's Try throws checked exceptions that no signature shows.
+      // Scala's Try throws checked exceptions that are not declared.
       return CompletableFuture.completedFuture(Optional.of(e));
     }
     return journal.write(message.persistenceId(), events).thenApply(_ -> Optional.empty());

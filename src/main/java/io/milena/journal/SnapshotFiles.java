@@ -13,18 +13,20 @@ import java.util.Optional;
 import java.util.zip.CRC32C;
 
 /**
- * Snapshots in a directory for each persistent actor. A file holds the CRC-32C of the data in its
- * first four bytes, then the data; its name is the sequence number and the timestamp. Any thread.
+ * Stores snapshots in one directory per persistent actor. A file contains the four-byte CRC-32C of the data, followed by the data. Its name consists of the sequence number and the timestamp. This class is thread-safe.
  */
 final class SnapshotFiles {
   private static final String SUFFIX = ".snapshot";
 
-  /** Longest file name that all file systems take. */
+  /**
+ * The maximum length of a file name that all file systems support.
+ */
   private static final int DIRECTORY_NAME_MAX = 255;
 
   /**
-   * @param timestampMs when it was taken
-   */
+ * The identity of a snapshot.
+ * @param timestampMs the time at which the snapshot was taken
+ */
   record Name(String persistenceId, long sequenceNumber, long timestampMs) {
     String fileName() {
       return sequenceNumber + "-" + timestampMs + SUFFIX;
@@ -37,7 +39,9 @@ final class SnapshotFiles {
     this.directory = directory;
   }
 
-  /** Newest first. */
+  /**
+ * Returns an actor's snapshots, newest first.
+ */
   List<Name> list(String persistenceId) throws IOException {
     Path home = home(persistenceId);
     if (!Files.isDirectory(home)) {
@@ -55,7 +59,9 @@ final class SnapshotFiles {
     }
   }
 
-  /** Saves a snapshot durably, replacing one of the same name. An actor saves one at a time. */
+  /**
+ * Saves a snapshot durably, replacing any with the same name. An actor saves only one snapshot at a time.
+ */
   void save(Name name, byte[] data) throws IOException {
     Path home = home(name.persistenceId());
     if (!Files.isDirectory(home)) {
@@ -83,7 +89,7 @@ final class SnapshotFiles {
         return data;
       }
     }
-    throw new JournalDamagedException("Snapshot " + file + " is damaged");
+    throw new JournalDamagedException("Snapshot " + file + " is corrupt");
   }
 
   void delete(Name name) throws IOException {
@@ -91,11 +97,11 @@ final class SnapshotFiles {
   }
 
   private Path home(String persistenceId) {
-    // The prefix keeps "." and ".." from being what they are.
+    // The prefix prevents the IDs "." and ".." from being interpreted as special directories.
     String name = "p-" + URLEncoder.encode(persistenceId, StandardCharsets.UTF_8);
     if (name.length() > DIRECTORY_NAME_MAX) {
       throw new IllegalArgumentException(
-          "Persistence id " + persistenceId + " is too long to name a directory");
+          "Persistence id " + persistenceId + " is too long for a directory name");
     }
     return directory.resolve(name);
   }

@@ -1,10 +1,9 @@
 package io.milena.journal;
 
 /**
- * One event of a persistent actor.
- *
- * @param sequenceNumber of the actor, from 1, growing
- * @param data its serialised form; never changed after it was handed over
+ * An event of a persistent actor.
+ * @param sequenceNumber the actor's sequence number, which starts at 1 and increases
+ * @param data the serialized event, which must not be modified
  */
-@SuppressWarnings("ArrayRecordComponent") // bulk bytes, never compared
+@SuppressWarnings("ArrayRecordComponent") // bulk data, never compared
 record StoredEvent(long sequenceNumber, byte[] data) {}

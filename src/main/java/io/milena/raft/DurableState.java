@@ -4,15 +4,16 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What a server finds on its disk: the fold of every {@link Persist} it made durable. Not safe for
- * threads; a shell uses it as the state its events lead to.
+ * The state that a server recovers from disk: the result of replaying every {@link Persist} that it made durable. The actor that persists the Raft log uses it as its event-sourced state. This class is not thread-safe.
  */
 public final class DurableState {
   private HardState hardState;
   private Snapshot snapshot;
   private final ArrayList<Entry> entries;
 
-  /** A state put together from what was stored; entries follow the snapshot without gap. */
+  /**
+ * Creates a state from its stored parts. The entries must follow the snapshot without a gap.
+ */
   public DurableState(HardState hardState, Snapshot snapshot, List<Entry> entries) {
     this.hardState = hardState;
     this.snapshot = snapshot;
@@ -29,11 +30,9 @@ public final class DurableState {
   }
 
   /**
-   * A server's first state.
-   *
-   * @param membership the same on all voters of a new group, or {@link Membership#EMPTY} on a node
-   *     that is to be added to a running one
-   */
+ * Returns the initial state of a server.
+ * @param membership the same membership on all voters of a new quorum, or {@link Membership#EMPTY} on a node that will be added to a running quorum
+ */
   public static DurableState initial(Membership membership) {
     return new DurableState(HardState.INITIAL, Snapshot.bootstrap(membership), List.of());
   }
@@ -53,13 +52,15 @@ public final class DurableState {
       long expected = snapshot.position().index() + entries.size() + 1;
       if (entry.index() != expected) {
         throw new IllegalStateException(
-            "Entry " + entry.index() + " cannot follow: " + expected + " is next");
+            "Cannot append entry " + entry.index() + ": the next index is " + expected);
       }
       entries.add(entry);
     }
   }
 
-  /** The same state, independent of what becomes of this one. */
+  /**
+ * Returns a copy that is not affected by later changes to this state.
+ */
   public DurableState copy() {
     return new DurableState(hardState, snapshot, entries);
   }
@@ -72,7 +73,9 @@ public final class DurableState {
     return snapshot;
   }
 
-  /** Entries after the snapshot, a copy. */
+  /**
+ * Returns a copy of the entries after the snapshot.
+ */
   public List<Entry> entries() {
     return List.copyOf(entries);
   }

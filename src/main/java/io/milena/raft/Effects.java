@@ -4,19 +4,15 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What a shell does after a step, in the order of the steps and of the fields. A shell steps on
- * while a {@code persist} is under way; only messages wait for it. What is committed is so by the
- * disks of a majority, whether or not this server's is among them: state machines need not wait.
- * After a crash whatever was not carried out is forgotten.
+ * The actions that the caller must carry out after a step, in the order of the steps and, within a step, in the order of the fields.
  *
- * @param persist make it durable, after those of earlier steps; then step {@link Input.Persisted}
- * @param messages send them once this step's {@code persist} and all earlier ones are durable;
- *     losing some does no harm
- * @param install replace the state machine's state by this snapshot's, at once
- * @param apply committed entries, at once, in order, each exactly once in a life of the process,
- *     after {@code install}. Entries that are no {@link EntryPayload.Command} are for information.
- * @param proposals what became of proposals
- * @param reads what became of read requests
+ * <p>The caller may continue stepping while a {@code persist} is in progress; only messages have to wait for it. Committed entries are already durable on a majority, whether or not this server is part of it, so the state machine can apply them without waiting. Effects that were not carried out before a crash are discarded.
+ * @param persist the change to make durable, after those of earlier steps. When it is durable, the caller steps with {@link Input.Persisted}.
+ * @param messages the messages to send once this step's {@code persist} and all earlier ones are durable. Message loss is tolerated.
+ * @param install a snapshot that immediately replaces the state of the state machine
+ * @param apply committed entries to apply immediately and in order, after {@code install}. Each entry is returned exactly once per process incarnation. Entries other than {@link EntryPayload.Command} are informational.
+ * @param proposals the outcomes of proposals
+ * @param reads the outcomes of read requests
  */
 public record Effects(
     Persist persist,

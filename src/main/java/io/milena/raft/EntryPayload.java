@@ -4,7 +4,9 @@ import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import java.util.Arrays;
 
-/** What a log entry carries. */
+/**
+ * The content of a log entry.
+ */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "kind")
 @JsonSubTypes({
   @JsonSubTypes.Type(value = EntryPayload.EpochStart.class, name = "epochStart"),
@@ -13,10 +15,14 @@ import java.util.Arrays;
 })
 public sealed interface EntryPayload {
 
-  /** Fixed part of an entry's size, so that empty payloads count against limits too. */
+  /**
+ * The fixed part of an entry's size, which makes empty payloads count against limits too.
+ */
   int OVERHEAD_BYTES = 24;
 
-  /** Roughly what the payload costs in memory and on the wire. */
+  /**
+ * Returns the approximate size of the payload in memory and on the wire.
+ */
   default int sizeBytes() {
     return switch (this) {
       case EpochStart _ -> OVERHEAD_BYTES;
@@ -28,15 +34,16 @@ public sealed interface EntryPayload {
     };
   }
 
-  /** The first entry of every leader: committing it commits all before it (Raft, section 8). */
+  /**
+ * The first entry that every leader appends. Committing it commits all earlier entries (Raft, section 8).
+ */
   record EpochStart() implements EntryPayload {}
 
   /**
-   * What the state machine applies; opaque here.
-   *
-   * @param data never changed by anyone after it was handed over
-   */
-  @SuppressWarnings("ArrayRecordComponent") // bulk bytes, never changed
+ * A command for the state machine. It is opaque to Raft.
+ * @param data the serialized command, which must not be modified afterwards
+ */
+  @SuppressWarnings("ArrayRecordComponent") // bulk data, never modified
   record Command(byte[] data) implements EntryPayload {
     @Override
     public boolean equals(Object other) {
@@ -54,6 +61,8 @@ public sealed interface EntryPayload {
     }
   }
 
-  /** The membership in force from this entry on, committed or not (thesis, section 4.1). */
+  /**
+ * The membership that is in effect from this entry on, whether or not the entry is committed (thesis, section 4.1).
+ */
   record MembershipChanged(Membership membership) implements EntryPayload {}
 }

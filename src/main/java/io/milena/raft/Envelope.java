@@ -1,4 +1,6 @@
 package io.milena.raft;
 
-/** A message and whom it goes to. */
+/**
+ * A message together with the ID of the node that it is addressed to.
+ */
 public record Envelope(int to, Message message) {}

@@ -1,15 +1,18 @@
 package io.milena.raft;
 
 /**
- * What a server must never forget: forgetting it lets two leaders be elected in one epoch.
- *
- * @param epoch newest epoch seen
- * @param votedFor node voted for in it, or {@link #NOBODY}
+ * The election state that a server must keep durable. Losing it would allow two leaders to be elected in the same epoch.
+ * @param epoch the highest epoch that the server has seen
+ * @param votedFor the node that the server voted for in that epoch, or {@link #NOBODY}
  */
 public record HardState(int epoch, int votedFor) {
-  /** No node. */
+  /**
+ * The sentinel for "no node".
+ */
   public static final int NOBODY = -1;
 
-  /** Of a server that has seen nothing. */
+  /**
+ * The state of a server that has not seen any epoch yet.
+ */
   public static final HardState INITIAL = new HardState(0, NOBODY);
 }

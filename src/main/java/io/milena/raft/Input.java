@@ -1,57 +1,58 @@
 package io.milena.raft;
 
-/** Everything that can happen to a server. */
+/**
+ * An event that drives a Raft server.
+ */
 public sealed interface Input {
 
-  /** One unit of logical time has passed; timeouts of {@link RaftConfig} count these. */
+  /**
+ * One unit of logical time has passed. The timeouts in {@link RaftConfig} are counted in ticks.
+ */
   record Tick() implements Input {}
 
-  /** A message of another server arrived; late, twice or out of order does no harm. */
+  /**
+ * A message from another server has arrived. Delayed, duplicate and reordered messages are safe.
+ */
   record Receive(int from, Message message) implements Input {}
 
-  /** A {@link Persist} and all before it are durable. */
+  /**
+ * The {@link Persist} with this sequence number and all earlier ones are durable.
+ */
   record Persisted(long sequence) implements Input {}
 
   /**
-   * The state machine's owner wants a command in the log. Answered by exactly one {@link
-   * ProposalOutcome} in the same effects.
-   *
-   * @param proposalId chosen by the caller
-   */
-  @SuppressWarnings("ArrayRecordComponent") // bulk bytes, never changed
+ * A request to append a command to the log. The effects of the same step contain exactly one {@link ProposalOutcome} for it.
+ * @param proposalId an ID chosen by the caller
+ */
+  @SuppressWarnings("ArrayRecordComponent") // bulk data, never modified
   record Propose(long proposalId, byte[] data) implements Input {}
 
-  /** As {@link Propose}, for a change of the group. */
+  /**
+ * Like {@link Propose}, but for a membership change.
+ */
   record ChangeMembership(long proposalId, MembershipChange change) implements Input {}
 
   /**
-   * Asks for an index such that a state machine that has applied it shows everything that was
-   * committed when this was asked (thesis, section 6.4). Answered by one {@link ReadOutcome}, later
-   * or never when this server restarts.
-   *
-   * @param readId chosen by the caller, not used before in this life of the process
-   */
+ * A request for a read index: a state machine that has applied that index reflects everything that was committed at the time of the request (thesis, section 6.4). It results in one {@link ReadOutcome}, possibly in a later step, or in none if this server restarts.
+ * @param readId an ID chosen by the caller, unique within this process incarnation
+ */
   record ReadIndex(long readId) implements Input {}
 
   /**
-   * The leader shall hand over to this voter (thesis, section 3.10); ignored by others. Proposals
-   * are refused until it is done or an election timeout has passed.
-   *
-   * @param target a voter, or {@link HardState#NOBODY} for the one that is furthest
-   */
+ * A request to transfer leadership to another voter (thesis, section 3.10). Servers other than the leader ignore it. Proposals are rejected until the transfer completes or an election timeout has passed.
+ * @param target a voter, or {@link HardState#NOBODY} for the most up-to-date voter
+ */
   record TransferLeadership(int target) implements Input {}
 
   /**
-   * The state machine took a snapshot of itself; the log before it may go.
-   *
-   * @param index last entry applied to it; one that was handed out for applying
-   */
-  @SuppressWarnings("ArrayRecordComponent") // bulk bytes, never changed
+ * The state machine has taken a snapshot, so the log before it can be discarded.
+ * @param index the last entry in the snapshot, which must have been returned in {@link Effects#apply}
+ */
+  @SuppressWarnings("ArrayRecordComponent") // bulk data, never modified
   record SnapshotTaken(long index, byte[] data) implements Input {}
 
   /**
-   * A process is gone for certain: its port refuses connections. If it led, a pre-vote starts at
-   * once.
-   */
+ * A peer's process is known to have terminated because its port refuses connections. If the peer was the leader, a pre-vote starts immediately.
+ */
   record PeerGone(int nodeId) implements Input {}
 }

@@ -1,23 +1,18 @@
 package io.milena.raft;
 
 /**
- * A server's log lacks entries that it has told its leader it had, so its disk has forgotten them:
- * an older copy of its directory was put back, say. It may have forgotten votes, too, and must not
- * go on: it has to join anew.
+ * Thrown when a server's log lacks entries that it has acknowledged to the leader, for example because its data directory was restored from an older copy. The server may have lost votes too, so it must stop and join the cluster again as a new member.
  */
 public final class LostEntriesException extends RuntimeException {
   private static final long serialVersionUID = 1;
 
   /**
-   * @param expectedIndex up to which the leader was told that the log reaches
-   */
+ * @param expectedIndex an index that this server has previously acknowledged to the leader
+ */
   public LostEntriesException(long expectedIndex, LogPosition last) {
     super(
         "the metadata log of this node ends at entry "
             + last.index()
-            + ", and it has had entry "
-            + expectedIndex
-            + " before, as the metadata leader knows: its data directory is an older copy, of a"
-            + " node that still runs perhaps, or its disk has lost data");
+            + ", but the metadata leader knows that the node has already acknowledged entry " + expectedIndex + ": either its data directory is an older copy (possibly of a" + " node that is still running), or its disk has lost data");
   }
 }

@@ -1,17 +1,27 @@
 package io.milena.raft;
 
-/** One server at a time (thesis, section 4.1): any two majorities before and after then overlap. */
+/**
+ * A membership change that affects a single server (thesis, section 4.1). This restriction guarantees that any majority before the change overlaps any majority after it.
+ */
 public sealed interface MembershipChange {
 
-  /** Which node. */
+  /**
+ * Returns the ID of the affected node.
+ */
   int nodeId();
 
-  /** A node starts to follow the log; also turns a voter into a learner. */
+  /**
+ * Adds a node as a learner, or demotes a voter to a learner.
+ */
   record AddLearner(int nodeId) implements MembershipChange {}
 
-  /** A learner that has caught up becomes a voter. */
+  /**
+ * Promotes a learner that has caught up to a voter.
+ */
   record AddVoter(int nodeId) implements MembershipChange {}
 
-  /** A node leaves. A leader that removes itself resigns once that is committed. */
+  /**
+ * Removes a node. A leader that removes itself resigns once the change is committed.
+ */
   record Remove(int nodeId) implements MembershipChange {}
 }

@@ -3,43 +3,48 @@ package io.milena.raft;
 import java.util.Arrays;
 import java.util.List;
 
-/** What servers say to each other. Immutable; {@link RaftCodec} writes and reads them. */
+/**
+ * A message between Raft servers. Messages are immutable; {@link RaftCodec} serializes them.
+ */
 public sealed interface Message {
 
-  /** The sender's epoch; in {@link PreVoteRequest} the one it would campaign in. */
+  /**
+ * Returns the sender's epoch or, for a {@link PreVoteRequest}, the epoch it would campaign in.
+ */
   int epoch();
 
   /**
-   * Would you vote for me? Changes nothing at the receiver (thesis, section 9.6).
-   *
-   * @param epoch the next one, which the sender has not entered
-   * @param last end of the sender's log
-   */
+ * Checks whether the receiver would vote for the sender. It does not change the receiver's state (thesis, section 9.6).
+ * @param epoch the next epoch, which the sender has not entered yet
+ * @param last the end of the sender's log
+ */
   record PreVoteRequest(int epoch, LogPosition last) implements Message {}
 
   /**
-   * @param epoch the voter's own
-   * @param campaignEpoch as asked
-   * @param granted whether it would
-   */
+ * The response to a {@link PreVoteRequest}.
+ * @param epoch the voter's own epoch
+ * @param campaignEpoch the epoch of the request
+ * @param granted whether the voter would grant its vote
+ */
   record PreVoteResponse(int epoch, int campaignEpoch, boolean granted) implements Message {}
 
   /**
-   * @param last end of the sender's log
-   * @param leadershipTransfer the old leader asked for this: stickiness does not apply
-   */
+ * A candidate's request for a vote.
+ * @param last the end of the sender's log
+ * @param leadershipTransfer whether the previous leader initiated this election, in which case leader stickiness does not apply
+ */
   record VoteRequest(int epoch, LogPosition last, boolean leadershipTransfer) implements Message {}
 
   /**
-   * @param granted only after it is durable
-   */
+ * The response to a {@link VoteRequest}.
+ * @param granted whether the vote was granted. A vote is sent only after it is durable.
+ */
   record VoteResponse(int epoch, boolean granted) implements Message {}
 
   /**
-   * Entries to append after {@code previous}.
-   *
-   * @param commitIndex of the leader
-   */
+ * A request to append entries after {@code previous}.
+ * @param commitIndex the leader's commit index
+ */
   record AppendRequest(int epoch, LogPosition previous, List<Entry> entries, long commitIndex)
       implements Message {
     public AppendRequest {
@@ -48,38 +53,39 @@ public sealed interface Message {
   }
 
   /**
-   * @param matchIndex the follower's durable log is the leader's up to here, inclusive
-   */
+ * The response to a successful {@link AppendRequest}.
+ * @param matchIndex the last index up to which the follower's durable log matches the leader's
+ */
   record AppendResponse(int epoch, long matchIndex) implements Message {}
 
   /**
-   * The follower does not have {@code rejectedIndex} as the leader does.
-   *
-   * @param rejectedIndex the request's previous index
-   * @param hint largest position in the follower's log that could match: no later entry does
-   */
+ * The response to an {@link AppendRequest} whose previous entry is missing from the follower's log or differs there.
+ * @param rejectedIndex the request's previous index
+ * @param hint the highest position in the follower's log that could match the leader's log
+ */
   record AppendRejected(int epoch, long rejectedIndex, LogPosition hint) implements Message {}
 
   /**
-   * @param commitIndex never above what the receiver is known to have
-   * @param readSequence to be returned
-   * @param ticksSilent for how long the leader has missed answers of a majority
-   */
+ * A heartbeat from the leader.
+ * @param commitIndex the leader's commit index, capped at the index that the receiver is known to have
+ * @param readSequence a number that the response must echo
+ * @param ticksSilent the number of ticks for which the leader has missed responses from a majority
+ */
   record Heartbeat(int epoch, long commitIndex, long readSequence, int ticksSilent)
       implements Message {}
 
   /**
-   * @param readSequence of the heartbeat
-   */
+ * The response to a {@link Heartbeat}.
+ * @param readSequence the read sequence of the heartbeat
+ */
   record HeartbeatResponse(int epoch, long readSequence) implements Message {}
 
   /**
-   * A part of a snapshot (Raft, figure 13).
-   *
-   * @param offsetBytes where {@code data} belongs
-   * @param totalBytes of the whole
-   */
-  @SuppressWarnings("ArrayRecordComponent") // bulk bytes, never changed
+ * A chunk of a snapshot (Raft, figure 13).
+ * @param offsetBytes the offset of {@code data} within the snapshot
+ * @param totalBytes the size of the whole snapshot
+ */
+  @SuppressWarnings("ArrayRecordComponent") // bulk data, never modified
   record SnapshotChunk(
       int epoch,
       LogPosition position,
@@ -106,22 +112,27 @@ public sealed interface Message {
   }
 
   /**
-   * @param index of the snapshot being sent
-   * @param receivedBytes of it so far: where to go on
-   */
+ * The response to a {@link SnapshotChunk}.
+ * @param index the index of the snapshot being transferred
+ * @param receivedBytes the number of bytes received so far, which is the offset of the next chunk
+ */
   record SnapshotResponse(int epoch, long index, long receivedBytes) implements Message {}
 
-  /** Campaign at once: the leader hands over to you (thesis, section 3.10). */
+  /**
+ * Instructs the receiver to start an election immediately, because the leader is transferring leadership to it (thesis, section 3.10).
+ */
   record TimeoutNow(int epoch) implements Message {}
 
   /**
-   * @param readId the follower's
-   */
+ * A follower's request for a read index.
+ * @param readId the ID that the follower assigned to the request
+ */
   record ReadIndexRequest(int epoch, long readId) implements Message {}
 
   /**
-   * @param readId the follower's
-   * @param index to wait for, or -1: refused
-   */
+ * The response to a {@link ReadIndexRequest}.
+ * @param readId the ID that the follower assigned to the request
+ * @param index the index that the follower must wait for, or -1 if the request was rejected
+ */
   record ReadIndexResponse(int epoch, long readId, long index) implements Message {}
 }

@@ -6,16 +6,12 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * What must be durable, all of it or none, before the messages of the {@link Effects} that carry it
- * are sent, and before a later one is. Its parts take effect in the order of the fields; {@link
- * DurableState#replay} does it.
- *
- * @param sequence to be handed back in {@link Input.Persisted}; grows by one, from 1 in each life
- *     of the process; 0 when there is nothing to persist
- * @param hardState the new one, where it changed
- * @param truncateFrom entries from this index on, inclusive, are dropped
- * @param snapshot replaces all entries up to its position
- * @param entries follow the last entry that is left
+ * A change that must be made durable atomically, before the messages of its {@link Effects} are sent and before any later change becomes durable. Its parts take effect in the order of the fields; see {@link DurableState#replay}.
+ * @param sequence the number to pass back in {@link Input.Persisted}. It starts at 1 in each process incarnation and increases by one. It is 0 if there is nothing to persist.
+ * @param hardState the new hard state, if it changed
+ * @param truncateFrom the first index to truncate, if any
+ * @param snapshot a snapshot that replaces all entries up to its position
+ * @param entries the entries to append after the last remaining entry
  */
 public record Persist(
     long sequence,
@@ -24,7 +20,9 @@ public record Persist(
     Optional<Snapshot> snapshot,
     List<Entry> entries) {
 
-  /** Nothing. */
+  /**
+ * The empty change.
+ */
   public static final Persist NOTHING =
       new Persist(0, Optional.empty(), OptionalLong.empty(), Optional.empty(), List.of());
 
@@ -32,7 +30,9 @@ public record Persist(
     entries = List.copyOf(entries);
   }
 
-  /** Whether there is nothing to do, and nothing to acknowledge. */
+  /**
+ * Returns whether there is nothing to persist, and therefore nothing to acknowledge.
+ */
   @JsonIgnore
   public boolean isEmpty() {
     return sequence == 0;

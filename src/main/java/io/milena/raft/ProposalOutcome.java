@@ -1,37 +1,53 @@
 package io.milena.raft;
 
-/** What became of a proposal. */
+/**
+ * The outcome of a proposal.
+ */
 public sealed interface ProposalOutcome {
 
-  /** As in the proposal. */
+  /**
+ * Returns the ID of the proposal.
+ */
   long proposalId();
 
   /**
-   * It is in the leader's log. It is committed if and when an entry with this index and this epoch
-   * is handed out for applying; another epoch there means it never will be.
-   */
+ * The proposal was appended to the leader's log. It is committed once an entry with this index and epoch appears in {@link Effects#apply}. If the entry at this index has another epoch, the proposal will never be committed.
+ */
   record Appended(long proposalId, LogPosition position) implements ProposalOutcome {}
 
   /**
-   * Nothing was done.
-   *
-   * @param leaderId who leads as far as this server knows, or {@link HardState#NOBODY}
-   */
+ * The proposal was rejected and had no effect.
+ * @param leaderId the leader known to this server, or {@link HardState#NOBODY}
+ */
   record Refused(long proposalId, Reason reason, int leaderId) implements ProposalOutcome {}
 
-  /** Why nothing was done. */
+  /**
+ * The reason why a proposal was rejected.
+ */
   enum Reason {
-    /** Ask the leader. */
+    /**
+ * This server is not the leader. Send the proposal to the leader.
+ */
     NOT_LEADER,
-    /** Leadership is being handed over. */
+    /**
+ * A leadership transfer is in progress.
+ */
     TRANSFERRING,
-    /** As much as {@link RaftConfig#uncommittedBytesMax} waits to be committed: ask later. */
+    /**
+ * The uncommitted entries would exceed {@link RaftConfig#uncommittedBytesMax}. Retry later.
+ */
     TOO_MUCH_UNCOMMITTED,
-    /** An earlier change of the group, or the leader's first entry, is not committed yet. */
+    /**
+ * An earlier membership change, or the leader's first entry, is not committed yet.
+ */
     CHANGE_IN_PROGRESS,
-    /** A node must be a learner that has caught up before it is a voter. */
+    /**
+ * Only a learner that has caught up can become a voter.
+ */
     NOT_CAUGHT_UP,
-    /** The group is already so, or would have no voter. */
+    /**
+ * The change is already in effect, or would leave the quorum without voters.
+ */
     NO_SUCH_CHANGE
   }
 }

@@ -8,9 +8,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 
 /**
- * The bytes of what servers say to each other and of what they keep: the fields of a record in
- * their order, as {@link BytesWriter} writes them, after a byte for the kind where there are
- * several.
+ * Serializes Raft messages and durable Raft state. The fields of a record are written in declaration order with {@link BytesWriter}. If a type has several variants, a byte that identifies the variant comes first.
  */
 public final class RaftCodec {
 
@@ -107,7 +105,7 @@ public final class RaftCodec {
       case EPOCH_START -> new EntryPayload.EpochStart();
       case COMMAND -> new EntryPayload.Command(in.bytes());
       case MEMBERSHIP_CHANGED -> new EntryPayload.MembershipChanged(readMembership(in));
-      default -> throw in.damaged("has an entry of the unknown kind " + kind);
+      default -> throw in.damaged("has an entry of unknown type " + kind);
     };
   }
 
@@ -200,7 +198,9 @@ public final class RaftCodec {
     }
   }
 
-  /** What every message begins with. */
+  /**
+ * Writes the header that all messages share.
+ */
   private static void begin(BytesWriter out, int kind, int epoch) {
     out.u8(kind);
     out.number(epoch);
@@ -227,7 +227,7 @@ public final class RaftCodec {
       case TIMEOUT_NOW -> new Message.TimeoutNow(epoch);
       case READ_INDEX_REQUEST -> new Message.ReadIndexRequest(epoch, in.number());
       case READ_INDEX_RESPONSE -> new Message.ReadIndexResponse(epoch, in.number(), in.number());
-      default -> throw in.damaged("is a message of the unknown kind " + kind);
+      default -> throw in.damaged("is a message of unknown type " + kind);
     };
   }
 }

@@ -1,21 +1,18 @@
 package io.milena.raft;
 
 /**
- * Limits and times of a server.
- *
- * @param nodeId of this server
- * @param electionTicks silence after which a follower starts a pre-vote: between this, inclusive,
- *     and twice this, exclusive. Likewise how long a leader goes on without a majority.
- * @param heartbeatTicks between heartbeats; well below {@code electionTicks}
- * @param appendBytesMax of entries in one message; a single larger entry still goes
- * @param inflightAppendsMax messages to one follower that are not acknowledged; then it waits
- * @param uncommittedBytesMax of entries in a leader's log; then proposals are refused
- * @param snapshotChunkBytes of a snapshot in one message
- * @param retainedEntries kept in memory before a snapshot, for followers that are a little behind
- * @param pendingReadsMax read requests that wait; then they are refused
- * @param caughtUpEntries how far behind a learner may be to be made a voter
- * @param crashStaggerTicks stagger between servers that learn at the same time that the leader is
- *     gone: the first has to ask a second time and to write its vote to disk until the next begins
+ * The limits and timeouts of a Raft server.
+ * @param nodeId the ID of this server
+ * @param electionTicks the minimum election timeout. A follower that receives nothing from the leader starts a pre-vote after a random time between this value (inclusive) and twice this value (exclusive). A leader resigns after the same time without responses from a majority.
+ * @param heartbeatTicks the interval between heartbeats, which should be well below {@code electionTicks}
+ * @param appendBytesMax the maximum size of the entries in one message. A single larger entry is still sent.
+ * @param inflightAppendsMax the maximum number of unacknowledged append requests per follower
+ * @param uncommittedBytesMax the maximum size of the uncommitted entries in a leader's log. Proposals beyond it are rejected.
+ * @param snapshotChunkBytes the maximum size of a snapshot chunk
+ * @param retainedEntries the number of entries before a snapshot that are retained in memory for followers that lag slightly
+ * @param pendingReadsMax the maximum number of pending read requests. Further ones are rejected.
+ * @param caughtUpEntries the maximum lag, in entries, at which a learner can be promoted to voter
+ * @param crashStaggerTicks the delay between the campaigns of servers that learn of the leader's crash at the same time. It must give the first server time to repeat its request and to write its vote to disk before the next one starts.
  */
 public record RaftConfig(
     int nodeId,
@@ -51,9 +48,8 @@ public record RaftConfig(
   }
 
   /**
-   * Sensible limits for a tick of 50 ms: heartbeats every 0.4 s, elections after 0.9 to 1.8 s of
-   * silence.
-   */
+ * Returns the defaults for a tick of 50 ms: a heartbeat every 0.4 s and an election timeout of 0.9 to 1.8 s.
+ */
   public static RaftConfig defaults(int nodeId) {
     return new RaftConfig(
         nodeId, 18, 8, 256 * 1024, 16, 16 * 1024 * 1024, 512 * 1024, 1_000, 1_024, 100, 6);

@@ -3,14 +3,13 @@ package io.milena.raft;
 import java.util.Map;
 
 /**
- * What a server knows of itself and its group, for people and for {@code DescribeQuorum}.
- *
- * @param leaderId of this epoch, or {@link HardState#NOBODY}
- * @param commitIndex last index it knows to be committed
- * @param appliedIndex last index it handed out for applying
- * @param last end of its log
- * @param snapshotIndex last index its snapshot includes, 0 for none
- * @param peers the others as a leader sees them; empty elsewhere
+ * A server's view of itself and its quorum, for diagnostics and for {@code DescribeQuorum}.
+ * @param leaderId the leader of this epoch, or {@link HardState#NOBODY}
+ * @param commitIndex the last index that the server knows to be committed
+ * @param appliedIndex the last index that the server has passed to the state machine
+ * @param last the end of the server's log
+ * @param snapshotIndex the last index in the server's snapshot, or 0 if it has none
+ * @param peers the leader's view of the other members; empty if this server is not the leader
  */
 public record RaftStatus(
     int nodeId,
@@ -28,7 +27,9 @@ public record RaftStatus(
     peers = Map.copyOf(peers);
   }
 
-  /** The role without its state. */
+  /**
+ * The name of a role, without the role's state.
+ */
   public enum RoleName {
     FOLLOWER,
     PRE_CANDIDATE,
@@ -37,9 +38,10 @@ public record RaftStatus(
   }
 
   /**
-   * @param matchIndex it has the leader's log up to here, inclusive
-   * @param isActive heard of within the last election timeout
-   * @param isInstallingSnapshot whether it is too far behind for entries
-   */
+ * The leader's view of another member.
+ * @param matchIndex the last index up to which the member's log matches the leader's
+ * @param isActive whether the member has responded within the last election timeout
+ * @param isInstallingSnapshot whether the member lags so far that it is being sent a snapshot
+ */
   public record Peer(long matchIndex, boolean isActive, boolean isInstallingSnapshot) {}
 }

@@ -1,14 +1,22 @@
 package io.milena.raft;
 
-/** What became of a {@link Input.ReadIndex}. */
+/**
+ * The outcome of an {@link Input.ReadIndex}.
+ */
 public sealed interface ReadOutcome {
 
-  /** As asked. */
+  /**
+ * Returns the ID of the read request.
+ */
   long readId();
 
-  /** Everything up to this index has been handed out for applying: read now. */
+  /**
+ * All entries up to this index have been passed to the state machine, so the read can proceed.
+ */
   record Ready(long readId, long index) implements ReadOutcome {}
 
-  /** No leader confirmed in time; ask again. */
+  /**
+ * No leader confirmed the read in time. The caller should retry.
+ */
   record Refused(long readId, int leaderId) implements ReadOutcome {}
 }

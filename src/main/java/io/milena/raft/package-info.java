@@ -1,6 +1,5 @@
 /**
- * Raft as a deterministic state machine: inputs and ticks in; what to persist, then send, then
- * apply out.
+ * Raft as a deterministic state machine. It consumes inputs and ticks, and returns the changes to persist, the messages to send and the entries to apply.
  */
 @NullMarked
 package io.milena.raft;

@@ -25,58 +25,67 @@ import org.apache.kafka.common.protocol.Message;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One coordinated thing: the only one to touch its {@link Coordinated} while it lives. Created by
- * the {@link PartitionActor} when somebody asks for it; one that is dormant and that nobody asks
- * for goes back there, and the actor ends. Answers in any order; whatever depends on a write is
- * answered after every in-sync replica has it.
+ * The actor for one coordinated entity. It has exclusive access to the entity's {@link Coordinated} while it runs. The {@link PartitionActor} creates it when a request for the entity arrives. When the entity is dormant and receives no requests, the actor returns the state machine to the partition actor and stops.
+ *
+ * <p>Responses may be sent in any order. A response that depends on a write is sent only after every in-sync replica has the write.
  */
 final class CoordinatedActor extends AbstractOnMessageBehavior<CoordinatedActor.Command> {
 
-  /** Nobody has asked for this long: what is dormant needs no actor. */
+  /**
+ * The time without requests after which the actor of a dormant entity is retired.
+ */
   static final Duration IDLE_TIMEOUT = Duration.ofSeconds(10);
 
   /**
-   * How long a retired actor refuses requests that were on their way to it: Akka would drop them,
-   * and whoever asked would wait for ever.
-   */
+ * How long a retired actor stays alive to reject requests that were already on their way to it. If it stopped immediately, Akka would drop them and their callers would wait forever.
+ */
   static final Duration RETIRED_GRACE = Duration.ofSeconds(2);
 
-  /** Writes under way, at most: further ones are refused with COORDINATOR_LOAD_IN_PROGRESS. */
+  /**
+ * The maximum number of appends in flight. Further writes are rejected with COORDINATOR_LOAD_IN_PROGRESS.
+ */
   static final int APPENDS_UNDER_WAY_MAX = 1_000;
 
   sealed interface Command {}
 
   /**
-   * A request and where its answer goes.
-   *
-   * @param <A> type of the answer
-   */
+ * A request together with the future for its response.
+ * @param <A> the type of the response
+ */
   record Serve<A extends Message>(CoordinatorRequest<A> request, CompletableFuture<A> answer)
       implements Command {
     void refuse(Errors error) {
       answer.complete(request.refusal(error));
     }
 
-    @SuppressWarnings("unchecked") // a request is answered in its own type
+    @SuppressWarnings("unchecked") // the state machine returns the request's response type
     void complete(Message response) {
       answer.complete((A) response);
     }
   }
 
-  /** Forget what was kept for long enough. */
+  /**
+ * Removes state whose retention period has passed.
+ */
   enum Expire implements Command {
     INSTANCE
   }
 
-  /** Act on what happened. */
+  /**
+ * Delivers a cluster event to the state machine.
+ */
   record Heed(Notice notice) implements Command {}
 
-  /** Hand the thing back if it is dormant still. */
+  /**
+ * Returns the state machine to the partition actor if it is still dormant.
+ */
   enum Retire implements Command {
     INSTANCE
   }
 
-  /** This node does not coordinate it any more. */
+  /**
+ * Stops the actor because this node is no longer the coordinator.
+ */
   enum Stop implements Command {
     INSTANCE
   }
@@ -108,12 +117,14 @@ final class CoordinatedActor extends AbstractOnMessageBehavior<CoordinatedActor.
   private long nextRequestId;
   private long armedForMs = Long.MAX_VALUE;
 
-  /** At first none that there is: a line of an earlier life may have to go. */
+  /**
+ * The state that was last listed. The initial value equals no real state, which forces an update: an entry left by an earlier actor may have to be removed.
+ */
   private @Nullable Object listedState = new Object();
 
   /**
-   * @param resuming true for what was just loaded: its sessions start now
-   */
+ * @param resuming true if the entity has just been loaded, so that its session timeouts start now
+ */
   static Behavior<Command> create(
       Coordinated owned,
       boolean resuming,
@@ -163,7 +174,7 @@ final class CoordinatedActor extends AbstractOnMessageBehavior<CoordinatedActor.
         case GraceOver _ -> this;
       };
     } catch (RuntimeException broken) {
-      // Its state can be trusted no longer; its records can: it is loaded anew.
+      // The in-memory state can no longer be trusted, so it is reloaded from the log.
       refuseAll(Errors.COORDINATOR_NOT_AVAILABLE);
       partition.tell(
           new PartitionActor.Broke(
@@ -218,7 +229,7 @@ final class CoordinatedActor extends AbstractOnMessageBehavior<CoordinatedActor.
       errands.put(errand, done);
       done.thenRun(() -> self.tell(new ErrandDone(errand)));
     }
-    list(); // Before the answers: whoever has one finds in a listing what it says.
+    list(); // Update first, so that a client with a response sees the change in a listing.
     for (Effects.Reply reply : effects.replies()) {
       Serve<?> serve = unanswered.remove(reply.requestId());
       if (serve != null) {
@@ -229,7 +240,9 @@ final class CoordinatedActor extends AbstractOnMessageBehavior<CoordinatedActor.
     return this;
   }
 
-  /** A timer that is early only costs a look; so sessions that go on do not move it. */
+  /**
+ * Moves the timer only if the next deadline is earlier. A timer that fires early costs just one check, so extending a session does not reschedule it.
+ */
   private void arm() {
     long wakeAtMs = owned.wakeAtMs();
     if (wakeAtMs < armedForMs) {
@@ -263,7 +276,9 @@ final class CoordinatedActor extends AbstractOnMessageBehavior<CoordinatedActor.
     return retired(Errors.COORDINATOR_LOAD_IN_PROGRESS);
   }
 
-  /** Refuses what is still on its way, and ends. */
+  /**
+ * Returns a behavior that rejects requests that are still arriving, and stops after the grace period.
+ */
   private Behavior<Command> retired(Errors refusal) {
     getContext().cancelReceiveTimeout();
     timers.cancelAll();

@@ -16,19 +16,15 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.protocol.Message;
 
 /**
- * One kind of coordinator on a node: what the edges ask. Any thread.
+ * The entry point to one type of coordinator on a node, used by the Kafka and HTTP handlers. This class is thread-safe.
  *
- * <p>Create one, then spawn {@link #behavior()} once: it keeps up with what the node leads. A
- * request for a key whose partition this node does not lead is answered NOT_COORDINATOR; one whose
- * partition is being loaded waits for a second at most, and is answered
- * COORDINATOR_LOAD_IN_PROGRESS then.
+ * <p>After creating an instance, spawn {@link #behavior()} once; that actor tracks the partitions that the node leads. A request for a key whose partition this node does not lead fails with NOT_COORDINATOR. A request whose partition is still loading waits for up to one second and then fails with COORDINATOR_LOAD_IN_PROGRESS.
  */
 public final class Coordinator {
 
   /**
-   * Requests waiting for an answer on this node, at most; a JoinGroup may wait for minutes. Further
-   * ones are refused with COORDINATOR_LOAD_IN_PROGRESS, upon which clients back off and retry.
-   */
+ * The maximum number of pending requests on this node; a JoinGroup request can be pending for minutes. Further requests are rejected with COORDINATOR_LOAD_IN_PROGRESS, which makes clients back off and retry.
+ */
   public static final int UNANSWERED_MAX = 100_000;
 
   private final int nodeId;
@@ -54,22 +50,24 @@ public final class Coordinator {
     this.topic = new CoordinatorTopic(kind.settings(), metadata);
   }
 
-  /** The actor that keeps up with leaderships; to be spawned once in the node's actor system. */
+  /**
+ * Returns the behavior of the actor that tracks partition leadership. It must be spawned once in the node's actor system.
+ */
   public Behavior<?> behavior() {
     return LeadershipActor.create(nodeId, kind, replicas, metadata, clock, routes);
   }
 
-  /** The topic in which everything is kept. */
+  /**
+ * Returns the internal topic that stores the coordinator's state.
+ */
   public CoordinatorTopic topic() {
     return topic;
   }
 
   /**
-   * Asks a coordinated thing.
-   *
-   * @return its answer, refusals included; never fails. It may be completed on the thread of the
-   *     thing's actor.
-   */
+ * Sends a request to a coordinated entity.
+ * @return the response, which may contain an error code. The stage never completes exceptionally, and may complete on the thread of the entity's actor.
+ */
   public <A extends Message> CompletionStage<A> ask(CoordinatorRequest<A> request) {
     CompletableFuture<A> answer = new CompletableFuture<>();
     CoordinatedActor.Serve<A> serve = new CoordinatedActor.Serve<>(request, answer);
@@ -105,11 +103,9 @@ public final class Coordinator {
   }
 
   /**
-   * Ends a producer's transaction in a partition of the topic (WriteTxnMarkers).
-   *
-   * @return NONE once the marker is replicated and what was written within the transaction counts,
-   *     or is gone; else why not. Never fails.
-   */
+ * Ends a producer's transaction in a partition of the topic (WriteTxnMarkers).
+ * @return NONE once the marker is replicated and the transaction's records have been applied or discarded, and otherwise the error. The stage never completes exceptionally.
+ */
   public CompletionStage<Errors> endTransaction(int partition, TransactionMarker marker) {
     ActorRef<PartitionActor.Command> owner = routes.partition(partition);
     if (owner == null) {
@@ -122,20 +118,21 @@ public final class Coordinator {
 
   private Errors whyNot(int partition) {
     return partition >= 0 && topic.leaderOf(partition) == nodeId
-        ? Errors.COORDINATOR_LOAD_IN_PROGRESS // The leadership is about to begin.
+        ? Errors.COORDINATOR_LOAD_IN_PROGRESS // This node is about to become the leader.
         : Errors.NOT_COORDINATOR;
   }
 
-  /** True while a partition this node leads is being loaded: a listing would lack what it keeps. */
+  /**
+ * Returns true while a partition that this node leads is loading, which means that a listing would be incomplete.
+ */
   public boolean isLoading() {
     return routes.isLoading();
   }
 
   /**
-   * The lines of all that this node coordinates; not to be changed.
-   *
-   * @param type of the lines of this kind of coordinator
-   */
+ * Returns the listing entries of all entities that this node coordinates. They must not be modified.
+ * @param type the class of this coordinator's listing entries
+ */
   public <L> List<L> list(Class<L> type) {
     List<L> lines = new ArrayList<>();
     for (Listing listing : routes.listings()) {

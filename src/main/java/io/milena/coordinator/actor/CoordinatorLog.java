@@ -35,19 +35,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A partition of a coordinator's topic in one leadership of this node: what the coordinator reads
- * at the start and writes to afterwards. Any thread.
+ * A partition of a coordinator's topic during one leader epoch on this node. The coordinator loads its state from it and then appends to it. This class is thread-safe.
  */
 final class CoordinatorLog {
 
   private static final Logger LOG = LoggerFactory.getLogger(CoordinatorLog.class);
 
-  /** How much is read at a time; a larger batch is read whole all the same. */
+  /**
+ * The number of bytes read at a time. A larger batch is still read completely.
+ */
   private static final int READ_BYTES = 1 << 20;
 
   private static final short ALL_IN_SYNC_REPLICAS = -1;
 
-  /** Nobody looks at the sequences of coordinators, but Kafka's classes want one. */
+  /**
+ * Sequence numbers are not checked for coordinator writes, but Kafka's classes require one.
+ */
   private static final int ANY_SEQUENCE = 0;
 
   private final Replica replica;
@@ -56,8 +59,8 @@ final class CoordinatorLog {
   private final Clock clock;
 
   /**
-   * @param leaderEpoch the leadership this is for: writes in any other are refused
-   */
+ * @param leaderEpoch the leader epoch that this instance is valid for. Writes are rejected in any other epoch.
+ */
   CoordinatorLog(Replica replica, int leaderEpoch, CoordinatorKind kind, Clock clock) {
     this.replica = replica;
     this.leaderEpoch = leaderEpoch;
@@ -69,7 +72,9 @@ final class CoordinatorLog {
     return replica;
   }
 
-  /** Number of the partition. */
+  /**
+ * Returns the partition index.
+ */
   int partition() {
     return replica.partition().partition();
   }
@@ -87,10 +92,9 @@ final class CoordinatorLog {
   }
 
   /**
-   * Writes records as one batch.
-   *
-   * @return NONE once every in-sync replica has them, or why that failed; never fails otherwise
-   */
+ * Appends records as one batch.
+ * @return NONE once every in-sync replica has the records, and otherwise the error. The future never completes exceptionally.
+ */
   CompletableFuture<Errors> append(Effects.Append append) {
     long timestampMs = clock.wallClockMs();
     List<CoordinatorRecord> records = append.records();
@@ -110,7 +114,9 @@ final class CoordinatorLog {
         producer == null ? AppendOrigin.COORDINATOR : AppendOrigin.within(producer.verification()));
   }
 
-  /** Writes the end of a transaction; answers as {@link #append(Effects.Append)} does. */
+  /**
+ * Appends a transaction marker. The result is the same as for {@link #append(Effects.Append)}.
+ */
   CompletableFuture<Errors> append(TransactionMarker marker) {
     return append(marker.toRecords(clock.wallClockMs()), marker.origin());
   }
@@ -126,18 +132,17 @@ final class CoordinatorLog {
           return switch (outcome) {
             case AppendOutcome.Appended _, AppendOutcome.Duplicate _ -> Errors.NONE;
             case AppendOutcome.Rejected rejected -> rejected.error();
-            case AppendOutcome.Unverified _ -> Errors.INVALID_TXN_STATE; // It has ended.
+            case AppendOutcome.Unverified _ -> Errors.INVALID_TXN_STATE; // Already ended.
           };
         })
         .toCompletableFuture();
   }
 
   /**
-   * Reads every record there is and replays it. Blocks on the disk.
-   *
-   * @param wanted keys of what is to be loaded
-   * @return what exists, by key, not yet resumed
-   */
+ * Reads and replays all records. This method blocks on disk I/O.
+ * @param wanted selects the keys to load
+ * @return the state machines of the existing entities by key, not yet resumed
+ */
   Map<String, Coordinated> load(Predicate<String> wanted) throws IOException {
     LogView log = replica.view().log();
     Replay replay = new Replay(wanted);
@@ -156,7 +161,7 @@ final class CoordinatorLog {
         nextOffset = Math.max(nextOffset, batch.nextOffset());
       }
       if (nextOffset == offset) {
-        // Compaction may have emptied the tail: nothing is left to read.
+        // Compaction may have removed the tail of the log, so there is nothing more to read.
         break;
       }
       offset = nextOffset;
@@ -164,24 +169,29 @@ final class CoordinatorLog {
     return replay.found();
   }
 
-  /** Another replica leads if one is in sync; else it goes on from what is sound. */
+  /**
+ * Skips a corrupt batch and reports it to the replica. If another replica is in sync, it becomes the leader. Otherwise the coordinator continues with the valid records.
+ */
   private void leaveOut(MutableRecordBatch damaged) {
     replica.suspect(damaged.baseOffset());
     LOG.error(
-        "{} is damaged from offset {} to {}: what was written there is lost, and its coordinator"
-            + " goes on from what came before",
+        "Skipping corrupt batch in {} at offsets {} to {}: its records are lost, and the" + " coordinator continues from the preceding state",
         replica.partition(),
         damaged.baseOffset(),
         damaged.lastOffset());
   }
 
-  /** Builds what is coordinated from its records. */
+  /**
+ * Rebuilds state machines from their records.
+ */
   private final class Replay {
 
     private final Predicate<String> wanted;
     private final Map<String, Coordinated> found = new HashMap<>();
 
-    /** Keys that have records within open transactions, by producer. */
+    /**
+ * The keys that have records in open transactions, by producer ID.
+ */
     private final Map<Long, Set<String>> undecided = new HashMap<>();
 
     Replay(Predicate<String> wanted) {
@@ -218,7 +228,7 @@ final class CoordinatorLog {
     private void take(Record record, RecordBatch batch) {
       if (!record.hasKey()) {
         LOG.warn(
-            "{} has a record without a key at {}; left out", replica.partition(), record.offset());
+            "Skipping a record without a key in {} at offset {}", replica.partition(), record.offset());
         return;
       }
       CoordinatorRecord decoded;
@@ -226,12 +236,12 @@ final class CoordinatorLog {
         decoded = kind.decode(record.key(), record.hasValue() ? record.value() : null);
       } catch (RuntimeException unreadable) {
         throw new IllegalStateException(
-            "cannot read the record at offset " + record.offset() + " of " + replica.partition(),
+            "Failed to read the record at offset " + record.offset() + " of " + replica.partition(),
             unreadable);
       }
       String unknown = decoded.unknown();
       if (unknown != null) {
-        LOG.warn("{} has {} at {}; left out", replica.partition(), unknown, record.offset());
+        LOG.warn("Partition {} contains {} at offset {}; skipping it", replica.partition(), unknown, record.offset());
       } else if (!wanted.test(decoded.key())) {
         return;
       } else if (batch.isTransactional()) {

@@ -22,7 +22,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The topic of a kind of coordinator: where its partitions are, and its creation. Any thread. */
+/**
+ * The internal topic of one type of coordinator. This class creates the topic and locates its partitions. It is thread-safe.
+ */
 public final class CoordinatorTopic {
 
   private static final Logger LOG = LoggerFactory.getLogger(CoordinatorTopic.class);
@@ -37,8 +39,8 @@ public final class CoordinatorTopic {
   }
 
   /**
-   * The partition that keeps a key, as Kafka's clients know it, or -1 while there is no such topic.
-   */
+ * Returns the partition that stores a key, using the same hash as Kafka, or -1 if the topic does not exist yet.
+ */
   public int partitionOf(String key) {
     TopicImage topic = topic();
     return topic == null || topic.partitions().isEmpty()
@@ -46,7 +48,9 @@ public final class CoordinatorTopic {
         : Utils.abs(key.hashCode()) % topic.partitions().size();
   }
 
-  /** Node that leads a partition, or {@link ReplicaSetImage#NO_LEADER}. */
+  /**
+ * Returns the leader of a partition, or {@link ReplicaSetImage#NO_LEADER}.
+ */
   public int leaderOf(int partition) {
     MetadataImage image = metadata.image();
     TopicImage topic = image.topic(settings.topic());
@@ -55,7 +59,9 @@ public final class CoordinatorTopic {
         : image.replicaSetOf(topic.partitions().get(partition)).leader();
   }
 
-  /** The node that coordinates a key, if there is one and it is not fenced. */
+  /**
+ * Returns the coordinator of a key, or empty if there is none or it is fenced.
+ */
   public Optional<NodeImage> coordinatorOf(String key) {
     int partition = partitionOf(key);
     int leader = partition < 0 ? ReplicaSetImage.NO_LEADER : leaderOf(partition);
@@ -63,12 +69,9 @@ public final class CoordinatorTopic {
   }
 
   /**
-   * Creates the topic unless it is there: with the partitions and replicas that the configuration
-   * asks for, as many of the latter as there are live nodes.
-   *
-   * @return true once it is there; false when it could not be created. At most one attempt at a
-   *     time: whoever comes meanwhile waits for it.
-   */
+ * Creates the topic if it does not exist, with the configured partition count and replication factor. The replication factor is capped at the number of live nodes. Concurrent callers share a single attempt.
+ * @return true once the topic exists, or false if it could not be created
+ */
   public CompletionStage<Boolean> create() {
     if (topic() != null) {
       return CompletableFuture.completedFuture(true);
@@ -88,7 +91,7 @@ public final class CoordinatorTopic {
           }
           if (failure != null) {
             LOG.warn(
-                "{} could not be created; it is tried again when a client asks",
+                "Failed to create topic {}; the next client request will try again",
                 settings.topic(),
                 failure);
           }
@@ -121,7 +124,7 @@ public final class CoordinatorTopic {
     boolean there = result.error() == Errors.NONE || result.error() == Errors.TOPIC_ALREADY_EXISTS;
     if (!there) {
       LOG.warn(
-          "{} could not be created: {} {}; it is tried again when a client asks",
+          "Failed to create topic {}: {} {}; the next client request will try again",
           settings.topic(),
           result.error(),
           result.message());

@@ -7,20 +7,22 @@ import java.util.function.Consumer;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Requests that came in the moment between "the metadata says that this node leads the partition"
- * and "the partition is loaded". Refused, a client would wait for its retry backoff; so they wait
- * for the partition instead, for {@link #HELD_MAX_TIME} at most. Confined to an actor.
+ * Holds requests that arrive after the metadata has made this node the partition's leader but before the partition is loaded. A rejected client would wait for its retry backoff, so the requests wait for the partition instead, for at most {@link #HELD_MAX_TIME}. An instance is confined to one actor.
  */
 final class EarlyRequests {
 
-  /** An empty partition is loaded in milliseconds; clients of a large one ask again. */
+  /**
+ * The maximum time for which a request is held. An empty partition loads in milliseconds; the clients of a large one have to retry.
+ */
   static final Duration HELD_MAX_TIME = Duration.ofSeconds(1);
 
   private static final int HELD_MAX = 10_000;
 
   private List<CoordinatedActor.Serve<?>> held = new ArrayList<>();
 
-  /** Takes a request; past 10,000 it is refused at once. */
+  /**
+ * Holds a request, or rejects it immediately if 10,000 are already held.
+ */
   void hold(CoordinatedActor.Serve<?> serve) {
     if (held.size() < HELD_MAX) {
       held.add(serve);
@@ -29,7 +31,9 @@ final class EarlyRequests {
     }
   }
 
-  /** Lets go of all of them, in the order in which they came. */
+  /**
+ * Releases all requests in arrival order.
+ */
   void release(Consumer<CoordinatedActor.Serve<?>> to) {
     List<CoordinatedActor.Serve<?>> released = held;
     held = new ArrayList<>();

@@ -9,9 +9,8 @@ final class HighWatermark {
   private HighWatermark() {}
 
   /**
-   * Completes once everything below {@code offset} is replicated; maybe never. Listens to the
-   * replica until then, or until it is cancelled.
-   */
+ * Returns a future that completes once all records below {@code offset} are replicated, which may never happen. A listener stays registered with the replica until the future completes or is cancelled.
+ */
   static CompletableFuture<Void> reaches(Replica replica, long offset) {
     CompletableFuture<Void> reached = new CompletableFuture<>();
     Runnable look =

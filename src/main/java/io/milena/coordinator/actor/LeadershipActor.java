@@ -28,23 +28,22 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps one {@link PartitionActor} for each partition of a coordinator's topic that this node
- * leads, and no other: follows the metadata image and the replicas. One a node and kind of
- * coordinator.
+ * Runs exactly one {@link PartitionActor} for each partition of a coordinator's topic that this node leads. It tracks the metadata image and the local replicas. There is one instance per node and coordinator type.
  */
 final class LeadershipActor extends AbstractOnMessageBehavior<LeadershipActor.Command> {
 
   /**
-   * While the image says that this node leads a partition whose replica does not know yet, this
-   * often somebody has to look: a replica that does not exist has no listener.
-   */
+ * The polling interval while the metadata image names this node as the leader of a partition whose replica is not the leader yet. Polling is needed because a replica that does not exist yet cannot have a listener.
+ */
   private static final Duration LOOK_AGAIN = Duration.ofMillis(10);
 
   sealed interface Command {}
 
   private record ImageChanged(Set<Uuid> topics, MetadataImage image) implements Command {}
 
-  /** A request for something whose partition this node is about to lead. */
+  /**
+ * A request for an entity whose partition this node is about to lead.
+ */
   record Early(int partition, CoordinatedActor.Serve<?> serve) implements Command {}
 
   private enum EarlyOver implements Command {
@@ -123,7 +122,7 @@ final class LeadershipActor extends AbstractOnMessageBehavior<LeadershipActor.Co
   private Behavior<Command> onImageChanged(ImageChanged changed) {
     MetadataImage newer = changed.image();
     if (newer.appliedIndex() < image.appliedIndex()) {
-      return this; // The first image of all may arrive after a newer one.
+      return this; // The initial image may arrive after a newer one.
     }
     MetadataImage older = image;
     image = newer;
@@ -162,7 +161,9 @@ final class LeadershipActor extends AbstractOnMessageBehavior<LeadershipActor.Co
     return this;
   }
 
-  /** Brings what runs into line with what this node leads. */
+  /**
+ * Starts and stops partition actors to match the partitions that this node leads.
+ */
   private Behavior<Command> look() {
     TopicImage topic = image.topic(topicName);
     Set<Integer> present = new HashSet<>();
@@ -194,7 +195,9 @@ final class LeadershipActor extends AbstractOnMessageBehavior<LeadershipActor.Co
     return this;
   }
 
-  /** Starts, restarts or ends the partition's actor; true when this node leads it. */
+  /**
+ * Starts, restarts or stops the partition's actor, and returns whether this node leads the partition.
+ */
   private boolean follow(int partition, Replica replica) {
     Watch watch = watches.get(partition);
     if (watch == null || !watch.replica.equals(replica)) {
@@ -247,7 +250,9 @@ final class LeadershipActor extends AbstractOnMessageBehavior<LeadershipActor.Co
     }
   }
 
-  /** One that ended without being told to has failed: it is started anew. */
+  /**
+ * Handles the termination of a partition actor. An actor that stopped on its own has failed, and is restarted.
+ */
   private Behavior<Command> onPartitionEnded(PartitionEnded ended) {
     routes.removePartition(ended.partition(), ended.actor());
     Leadership current = leaderships.get(ended.partition());
@@ -258,7 +263,9 @@ final class LeadershipActor extends AbstractOnMessageBehavior<LeadershipActor.Co
     return this;
   }
 
-  /** Listens to a replica, and speaks up only when role or epoch differ from the last time. */
+  /**
+ * Listens to a replica and notifies the actor only when the role or the leader epoch changes.
+ */
   private static final class Watch {
     private final Replica replica;
     private final Runnable listener;

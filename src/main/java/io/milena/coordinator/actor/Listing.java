@@ -6,14 +6,15 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 
 /**
- * What one partition keeps, as a listing shows it. The owner of each thing keeps its line; any
- * thread reads, so that a listing wakes nobody.
+ * The listing entries of the entities in one partition. The actor that owns an entity updates its entry. Any thread can read the entries, so a list request does not have to wake any actor.
  */
 final class Listing {
 
   private final ConcurrentMap<String, Object> lines = new ConcurrentHashMap<>();
 
-  /** For the owner of the thing only. */
+  /**
+ * Updates an entity's entry. Only the actor that owns the entity may call this method.
+ */
   void update(Coordinated owned) {
     Object line = owned.listed().orElse(null);
     if (line == null) {
@@ -23,7 +24,9 @@ final class Listing {
     }
   }
 
-  /** Not to be changed. */
+  /**
+ * Returns a view of the entries, which must not be modified.
+ */
   Collection<Object> lines() {
     return lines.values();
   }

@@ -30,57 +30,71 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Everything that one partition of a coordinator's topic keeps, in one leadership of this node.
- * Created by {@link LeadershipActor}. Loads the partition, then creates a {@link CoordinatedActor}
- * for each thing somebody asks for. What is dormant and nobody asks for rests here, without an
- * actor. Ends a while after it was told to, once everything has answered those who wait and what
- * was on its way here has been refused.
+ * Manages the entities in one partition of a coordinator's topic during one leader epoch on this node. It is created by {@link LeadershipActor}.
+ *
+ * <p>It loads the partition and then creates a {@link CoordinatedActor} for each entity that receives a request. Dormant entities without requests are parked here, without an actor. After a stop command, it terminates once all its children have completed their pending requests and a grace period for rejecting late requests has passed.
  */
 final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Command> {
 
   private static final Logger LOG = LoggerFactory.getLogger(PartitionActor.class);
 
-  /** A partition that cannot be loaded is tried again after this. */
+  /**
+ * The delay before a failed load is retried.
+ */
   private static final Duration LOAD_RETRY = Duration.ofSeconds(1);
 
   private static final Duration FULL_SAID_EVERY = Duration.ofMinutes(1);
 
   sealed interface Command {}
 
-  /** A request for something that has no route. */
+  /**
+ * A request for an entity that has no entry in {@link Routes}.
+ */
   record Route(CoordinatedActor.Serve<?> serve) implements Command {}
 
-  /** Something happened that concerns what is kept here. */
+  /**
+ * A cluster event that may affect the entities in this partition.
+ */
   record Heed(Notice notice) implements Command {}
 
   /**
-   * A transaction ends in this partition.
-   *
-   * @param reply NONE once its marker is replicated and what was written within the transaction
-   *     counts, or is gone
-   */
+ * Ends a transaction in this partition.
+ * @param reply completed with NONE once the marker is replicated and the transaction's records have been applied or discarded
+ */
   record EndTransaction(TransactionMarker marker, CompletableFuture<Errors> reply)
       implements Command {}
 
-  /** The leadership this partition was loaded in has ended. */
+  /**
+ * The leader epoch in which this partition was loaded has ended.
+ */
   enum Stop implements Command {
     INSTANCE
   }
 
-  /** Somebody has been idle: it may retire. */
+  /**
+ * An entity's actor has been idle and can be retired.
+ */
   record Idle(String key, ActorRef<CoordinatedActor.Command> actor) implements Command {}
 
-  /** One that was asked to retire has something to do after all. */
+  /**
+ * An actor that was instructed to retire is no longer dormant.
+ */
   record Active(String key, ActorRef<CoordinatedActor.Command> actor) implements Command {}
 
-  /** What a retired actor had is handed back. */
+  /**
+ * A retired actor returns its state machine.
+ */
   record Parked(Coordinated owned) implements Command {}
 
-  /** One that has retired, or broke, was told something too late to act on it. */
+  /**
+ * An actor received an event after it had retired or failed, and could not process it.
+ */
   record Missed(String key, ActorRef<CoordinatedActor.Command> actor, Notice notice)
       implements Command {}
 
-  /** One broke an invariant of its own. */
+  /**
+ * An entity's state machine threw an exception, which indicates a violated invariant.
+ */
   record Broke(
       String key,
       ActorRef<CoordinatedActor.Command> actor,
@@ -128,21 +142,24 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
   private final TimerScheduler<Command> timers;
   private final Executor blocking;
 
-  /** What has no actor; everything is here or in {@code live}, or does not exist. */
+  /**
+ * The parked entities, which have no actor. An existing entity is either here or has an actor in {@link #live}.
+ */
   private final Map<String, Coordinated> resting = new HashMap<>();
 
   private final Map<String, ActorRef<CoordinatedActor.Command>> live = new HashMap<>();
 
   /**
-   * What is on its way from {@code live} to {@code resting}, or being loaded anew; each with what
-   * happened meanwhile, on which it is to act once it is back.
-   */
+ * The entities that are being parked or reloaded, each with the events that occurred in the meantime. Those events are delivered once the entity is available again.
+ */
   private final Map<String, Set<Notice>> unavailable = new HashMap<>();
 
   private final Set<Notice> happenedWhileLoading = new LinkedHashSet<>();
   private final EarlyRequests early = new EarlyRequests();
 
-  /** Done when what was in the log at the start of loading is replicated. */
+  /**
+ * Completes when everything that was in the log at the start of loading is replicated.
+ */
   private CompletableFuture<Void> replicated = new CompletableFuture<>();
 
   private boolean loaded;
@@ -225,8 +242,7 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
     if (!timers.isTimerActive(FullIsKnown.INSTANCE)) {
       timers.startSingleTimer(FullIsKnown.INSTANCE, FullIsKnown.INSTANCE, FULL_SAID_EVERY);
       LOG.warn(
-          "no more is taken into {}, as the node's heap is nearly full: those that are there go on."
-              + " Start the node with a larger one, such as MILENA_HEAP=1g (java -Xmx1g)",
+          "Rejecting new groups or transactional IDs in {} because the node's heap is nearly full;" + " existing ones are not affected. Restart the node with a larger heap, such as" + " MILENA_HEAP=1g (java -Xmx1g)",
           log.replica().partition());
     }
   }
@@ -256,7 +272,8 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
 
   private Behavior<Command> onLoad() {
     if (!stopping) {
-      // What is above the high watermark could still be lost: it is not answered from before.
+      // Records above the high watermark could still be lost, so wait until they are replicated
+      // before serving requests from them.
       replicated = HighWatermark.reaches(log.replica(), log.replica().view().log().logEndOffset());
       CompletionStage<Map<String, Coordinated>> found =
           replicated.thenApplyAsync(_ -> load(_ -> true), blocking);
@@ -291,7 +308,9 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
     return this;
   }
 
-  /** What goes on by itself needs timers and errands; anything else may rest. */
+  /**
+ * Resumes a loaded entity. It gets an actor if it needs timers or tasks, and is parked otherwise.
+ */
   private void resume(Coordinated owned) {
     if (owned.isAtWork()) {
       spawn(owned, true);
@@ -311,7 +330,7 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
   private Behavior<Command> onLoadFailed(Throwable cause) {
     if (!stopping) {
       LOG.error(
-          "{} could not be loaded: what it keeps is unavailable; trying again in {} s",
+          "Failed to load {}; its groups or transactions are unavailable. Retrying in {} s",
           log.replica().partition(),
           LOAD_RETRY.toSeconds(),
           cause);
@@ -320,13 +339,15 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
     return this;
   }
 
-  // ---- the life of what is coordinated
+  // ---- entity lifecycle
 
   private void becomesUnavailable(String key) {
     unavailable.computeIfAbsent(key, _ -> new LinkedHashSet<>());
   }
 
-  /** It is in {@code live} or {@code resting} again, unless nothing is left of it. */
+  /**
+ * Marks a parked or reloaded entity as available again and, if it still exists, delivers the events that it missed.
+ */
   private void isBack(Coordinated owned) {
     String key = owned.key();
     Set<Notice> missed = unavailable.remove(key);
@@ -358,7 +379,7 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
 
   private Behavior<Command> onParked(Coordinated owned) {
     if (stopping) {
-      return this; // Its actor lingers: its end is waited for.
+      return this; // The actor is still in its grace period; wait for it to terminate.
     }
     live.remove(owned.key());
     rest(owned);
@@ -375,8 +396,9 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
       return this;
     }
     if (notice instanceof Notice.TransactionEnded) {
-      // Whoever has come back since knows: from here, or from the marker that it was loaded with.
-      // The producer may have begun another transaction, which this notice is not about.
+      // An entity that has become available since then already knows of this event, either from
+      // this actor or from the marker that it replayed. The producer may have started another
+      // transaction, which this event must not end.
       return this;
     }
     ActorRef<CoordinatedActor.Command> successor = live.get(key);
@@ -392,7 +414,7 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
   private Behavior<Command> onBroke(Broke broke) {
     String key = broke.key();
     LOG.error(
-        "{} in {} broke and is loaded anew from its records",
+        "The coordinator state of {} in {} failed unexpectedly; reloading it from the log",
         key,
         log.replica().partition(),
         broke.cause());
@@ -421,7 +443,7 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
       return this;
     }
     LOG.error(
-        "{} in {} could not be loaded and is unavailable; trying again in {} s",
+        "Failed to reload {} from {}; it is unavailable. Retrying in {} s",
         failed.key(),
         log.replica().partition(),
         LOAD_RETRY.toSeconds(),
@@ -448,14 +470,14 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
       return stoppedIfDone();
     }
     if (unexpected) {
-      // It could not even report what broke it; not at once, lest it break in a tight loop.
+      // The actor died without reporting a failure. Delay the reload to avoid a tight crash loop.
       becomesUnavailable(ended.key());
       timers.startSingleTimer(ended.key(), new Reload(ended.key()), LOAD_RETRY);
     }
     return this;
   }
 
-  // ---- what happens
+  // ---- events
 
   private Behavior<Command> onExpiryTick() {
     Moment now = log.now();
@@ -495,7 +517,9 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
     return this;
   }
 
-  /** Before the answer: the producer's next transaction must not meet the last one's end. */
+  /**
+ * Delivers the event before responding, so that the end of this transaction cannot be applied to the producer's next one.
+ */
   private Behavior<Command> onMarkerWritten(EndTransaction end, Errors error) {
     if (WriteErrors.isInLog(error)) {
       onHeed(new Notice.TransactionEnded(end.marker().producerId(), end.marker().committed()));

@@ -7,8 +7,7 @@ import java.util.concurrent.ConcurrentMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who serves what on this node, for any thread to read: a request for something that is at work
- * goes straight to its actor.
+ * The routing table of a coordinator on this node. It lets a request for an active entity go directly to that entity's actor. This class is thread-safe.
  */
 final class Routes {
 
@@ -20,7 +19,9 @@ final class Routes {
 
   private volatile @Nullable ActorRef<LeadershipActor.Command> leaderships;
 
-  /** Who knows which partitions are about to be led here; null before it runs. */
+  /**
+ * Returns the actor that knows which partitions this node is about to lead, or null if it has not started yet.
+ */
   @Nullable ActorRef<LeadershipActor.Command> leaderships() {
     return leaderships;
   }
@@ -53,7 +54,9 @@ final class Routes {
     partitions.remove(partition, actor);
   }
 
-  /** A partition is loaded. */
+  /**
+ * Publishes the listing of a partition that has finished loading.
+ */
   void publish(int partition, Listing listing) {
     listings.put(partition, listing);
   }
@@ -66,7 +69,9 @@ final class Routes {
     return listings.values();
   }
 
-  /** True while a partition led here is not loaded. */
+  /**
+ * Returns true while any partition that this node leads is not loaded.
+ */
   boolean isLoading() {
     return !listings.keySet().containsAll(partitions.keySet());
   }

@@ -7,13 +7,10 @@ import org.apache.kafka.common.record.internal.EndTransactionMarker;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 
 /**
- * The end of a producer's transaction in one partition (KIP-98).
- *
- * @param version of transactions that the producer speaks: with 2 the epoch is that of its next
- *     transaction (KIP-890)
- * @param coordinatorEpoch of the transaction coordinator that decided it: an older one is fenced
- * @param requiresSync whether every in-sync replica must flush the marker, and with it the
- *     transaction's records, before the write completes
+ * The marker that ends a producer's transaction in one partition (KIP-98).
+ * @param version the producer's transaction version. With version 2, the producer epoch is that of the next transaction (KIP-890).
+ * @param coordinatorEpoch the epoch of the transaction coordinator that decided the outcome. Markers from older coordinators are fenced.
+ * @param requiresSync whether every in-sync replica must flush the marker, and with it the transaction's records, before the write completes
  */
 public record TransactionMarker(
     long producerId,
@@ -23,12 +20,16 @@ public record TransactionMarker(
     boolean committed,
     boolean requiresSync) {
 
-  /** As who to append it. */
+  /**
+ * Returns the origin to append the marker with.
+ */
   public AppendOrigin origin() {
     return version >= 2 ? AppendOrigin.COORDINATOR_OF_EPOCHS : AppendOrigin.COORDINATOR;
   }
 
-  /** The control batch that says so. */
+  /**
+ * Returns the marker as a control batch.
+ */
   public MemoryRecords toRecords(long timestampMs) {
     MemoryRecords marker =
         MemoryRecords.withEndTransactionMarker(

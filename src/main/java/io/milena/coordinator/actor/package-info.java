@@ -1,6 +1,5 @@
 /**
- * The shell around every kind of coordinator; {@link io.milena.coordinator.actor.Coordinator} is
- * the way in.
+ * The actors that run every type of coordinator. The entry point is {@link io.milena.coordinator.actor.Coordinator}.
  */
 @NullMarked
 package io.milena.coordinator.actor;

@@ -3,9 +3,8 @@ package io.milena.raft.core;
 import java.util.Set;
 
 /**
- * Has voted for itself in this epoch and asks for more votes.
- *
- * @param granted who voted for this server, itself included; grows
- * @param leadershipTransfer whether the old leader asked for this
+ * The role of a server that has voted for itself in this epoch and is requesting votes.
+ * @param granted the mutable set of nodes that have voted for this server, including itself
+ * @param leadershipTransfer whether the previous leader initiated this election
  */
 record Candidate(Set<Integer> granted, boolean leadershipTransfer) implements Role {}

@@ -6,9 +6,13 @@ import io.milena.raft.Message;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Pre-votes and votes (Raft, sections 5.2 and 5.4.1; thesis, sections 4.2.3 and 9.6). */
+/**
+ * Implements pre-votes and votes (Raft, sections 5.2 and 5.4.1; thesis, sections 4.2.3 and 9.6).
+ */
 final class Elections {
-  /** Soon: who did not know yet that the leader is gone does by then. */
+  /**
+ * The retry interval of vote requests. It is short because a voter that did not yet know of the leader's crash will know by then.
+ */
   private static final int ASK_AGAIN_TICKS = 2;
 
   private final Server server;
@@ -19,7 +23,9 @@ final class Elections {
     this.leading = leading;
   }
 
-  /** A tick of a server that does not lead. */
+  /**
+ * Handles a tick on a server that is not the leader.
+ */
   void tick() {
     server.ticksSilent++;
     if (!server.mayCampaign()) {
@@ -33,10 +39,8 @@ final class Elections {
   }
 
   /**
-   * A sole voter has nobody to wait for or to ask. Others ask at once whether there is a leader:
-   * where there is one its answer to a pre-vote is no, and it hears that this server is back; where
-   * all servers have just been started there is none to wait for.
-   */
+ * Starts the first election. A sole voter elects itself immediately. Other voters start a pre-vote without waiting for the election timeout. If a leader exists, it rejects the pre-vote and learns that this server is back; if all servers have just started, there is no leader to wait for.
+ */
   void start() {
     if (server.log.membership().isSoleVoter(server.self())) {
       campaign(false);
@@ -54,7 +58,9 @@ final class Elections {
     server.sendToOtherVoters(preVoteRequest());
   }
 
-  /** The leader is gone for certain: the first voter campaigns now, the others shortly after it. */
+  /**
+ * Handles the confirmed crash of the leader by starting staggered pre-votes.
+ */
   void leaderGone(int gone) {
     server.becomeFollower(server.epoch(), NOBODY);
     if (server.mayCampaign()) {
@@ -62,7 +68,9 @@ final class Elections {
     }
   }
 
-  /** The first voter that is not gone begins at once, the others shortly after it. */
+  /**
+ * Starts a pre-vote immediately if this server is the first voter other than {@code gone}, and otherwise after a delay proportional to its rank.
+ */
   private void preVoteInTurn(int gone) {
     int rank = 0;
     for (int voter : server.log.membership().voters()) {
@@ -128,9 +136,8 @@ final class Elections {
   }
 
   /**
-   * Whether this server has a leader that it will not let down: then even a newer epoch does not
-   * move it (thesis, section 4.2.3).
-   */
+ * Returns whether this server is the leader or has a live leader. If so, it ignores vote requests even for a newer epoch (leader stickiness; thesis, section 4.2.3).
+ */
   boolean isSticky() {
     return switch (server.role()) {
       case Leader _ -> true;
@@ -156,7 +163,9 @@ final class Elections {
     return isElected;
   }
 
-  /** Requests or answers may have been lost, or voters may have let go of the old leader since. */
+  /**
+ * Resends the outstanding vote requests. Requests or responses may have been lost, or a voter may have given up on the previous leader in the meantime.
+ */
   private void askAgain() {
     switch (server.role()) {
       case PreCandidate(var granted) -> {

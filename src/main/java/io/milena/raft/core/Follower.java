@@ -3,8 +3,7 @@ package io.milena.raft.core;
 import io.milena.raft.HardState;
 
 /**
- * Follows a leader, or waits for one. Learners never are anything else.
- *
- * @param leaderId of this epoch, or {@link HardState#NOBODY} as long as it is not known
+ * The role of a server that follows a leader or waits for one. Learners always have this role.
+ * @param leaderId the leader of this epoch, or {@link HardState#NOBODY} while it is unknown
  */
 record Follower(int leaderId) implements Role {}

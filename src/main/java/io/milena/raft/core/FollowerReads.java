@@ -6,9 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 
 /**
- * Read requests that a follower has sent to the leader. On the wire they carry keys that no earlier
- * life of this process used, so that a late answer to an earlier request is never taken for a new
- * one.
+ * The read requests that a follower has forwarded to the leader. On the wire they carry keys that no earlier incarnation of this process used, so a delayed response to an old request is never mistaken for the response to a new one.
  */
 final class FollowerReads {
   private static final long UNKNOWN = -1;
@@ -37,13 +35,17 @@ final class FollowerReads {
         key, (_, read) -> new Waiting(read.readId(), read.deadlineTick(), index));
   }
 
-  /** Forgets a request; says which it was, if it was still waiting. */
+  /**
+ * Removes a rejected request and returns its read ID, or an empty list if it was no longer pending.
+ */
   List<Long> refused(long key) {
     Waiting read = waiting.remove(key);
     return read == null ? List.of() : List.of(read.readId());
   }
 
-  /** Takes what can be read now. */
+  /**
+ * Removes and returns the reads whose index is committed.
+ */
   List<ReadOutcome> takeReady(long commitIndex) {
     var ready = new ArrayList<ReadOutcome>();
     waiting
@@ -58,7 +60,9 @@ final class FollowerReads {
     return ready;
   }
 
-  /** Takes what has waited too long. */
+  /**
+ * Removes the reads that have timed out and returns their IDs.
+ */
   List<Long> takeExpired(long nowTick) {
     var expired = new ArrayList<Long>();
     waiting

@@ -7,7 +7,9 @@ import io.milena.raft.Message;
 import io.milena.raft.Snapshot;
 import java.util.Optional;
 
-/** What a follower does with entries, heartbeats and snapshots (Raft, sections 5.3 and 7). */
+/**
+ * Handles append requests, heartbeats and snapshots on a follower (Raft, sections 5.3 and 7).
+ */
 final class Following {
   private final Server server;
   private Optional<IncomingSnapshot> incoming = Optional.empty();
@@ -19,7 +21,7 @@ final class Following {
   void onAppendRequest(int from, Message.AppendRequest request) {
     RaftLog log = server.log;
     if (request.previous().index() < log.commitIndex()) {
-      // Old news; what is committed agrees with every leader.
+      // The request is stale. Committed entries match the log of every leader.
       server.send(from, new Message.AppendResponse(server.epoch(), log.commitIndex()));
       return;
     }
@@ -48,7 +50,8 @@ final class Following {
     if (heartbeat.commitIndex() > server.log.lastIndex()) {
       throw new LostEntriesException(heartbeat.commitIndex(), server.log.last());
     }
-    // Who cannot hear its followers can still be heard: that must not keep them from electing.
+    // A leader that receives nothing from its followers may still reach them. Its heartbeats must
+    // not prevent them from electing a new leader.
     server.ticksSilent = heartbeat.ticksSilent();
     server.log.commitTo(heartbeat.commitIndex());
     server.send(from, new Message.HeartbeatResponse(server.epoch(), heartbeat.readSequence()));
@@ -78,7 +81,8 @@ final class Following {
 
   private void install(Snapshot snapshot) {
     if (server.log.matches(snapshot.position())) {
-      // The log has all of it: no need to throw away what follows (Raft, figure 13, step 6).
+      // The log already contains everything in the snapshot, so retain the entries after it (Raft,
+      // figure 13, step 6).
       server.log.commitTo(snapshot.position().index());
       return;
     }

@@ -6,7 +6,9 @@ import io.milena.raft.Message;
 import io.milena.raft.Snapshot;
 import java.io.ByteArrayOutputStream;
 
-/** A snapshot that arrives in chunks, in order; as large as its sender's, which held it too. */
+/**
+ * A snapshot that is being received in chunks, in order. It is buffered in memory, as it is on the sender.
+ */
 final class IncomingSnapshot {
   private final LogPosition position;
   private final Membership membership;
@@ -21,7 +23,9 @@ final class IncomingSnapshot {
     epoch = first.epoch();
   }
 
-  /** Whether the chunk belongs to this transfer: another leader's bytes may differ. */
+  /**
+ * Returns whether the chunk belongs to this transfer. Another leader's snapshot at the same position may have different bytes.
+ */
   boolean accepts(Message.SnapshotChunk chunk) {
     return position.equals(chunk.position())
         && totalBytes == chunk.totalBytes()

@@ -5,31 +5,45 @@ import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.function.ToLongFunction;
 
-/** Leads this epoch. */
+/**
+ * The role and state of the leader of the current epoch.
+ */
 final class Leader implements Role {
-  /** Every other member. */
+  /**
+ * The replication progress of every other member, by node ID.
+ */
   final TreeMap<Integer, Progress> peers = new TreeMap<>();
 
   final LeaderReads reads = new LeaderReads();
 
-  /** Index of this leader's first entry: until that is committed it cannot know what is. */
+  /**
+ * The index of this leader's first entry. Until that entry is committed, the leader cannot know which entries are committed.
+ */
   final long epochStartIndex;
 
-  /** How much of its log this server has made durable. */
+  /**
+ * The last index that is durable in this server's own log.
+ */
   long durableIndex;
 
   long uncommittedBytes;
   int ticksSinceHeartbeat;
 
-  /** To whom leadership is being handed over, and for how long that has been tried. */
+  /**
+ * The target of the leadership transfer in progress, if any.
+ */
   OptionalInt transferTarget = OptionalInt.empty();
 
   int ticksSinceTransfer;
 
-  /** There are entries, or a commit index, that followers were not told of. */
+  /**
+ * Whether there are new entries or a new commit index to send to the followers.
+ */
   boolean hasNews;
 
-  /** When it was elected: by a majority, which it heard then. */
+  /**
+ * The tick of the election, at which this server last had responses from a majority for certain.
+ */
   private final long startTick;
 
   Leader(long epochStartIndex, long startTick) {
@@ -37,7 +51,9 @@ final class Leader implements Role {
     this.startTick = startTick;
   }
 
-  /** Brings the peers in line with the membership. */
+  /**
+ * Adds and removes peers to match the membership.
+ */
   void trackMembers(Membership membership, int self, long nextIndex, int inflightMax) {
     peers.keySet().removeIf(peer -> !membership.contains(peer));
     for (int member : membership.members()) {
@@ -47,17 +63,23 @@ final class Leader implements Role {
     }
   }
 
-  /** The largest index that a majority of voters has durably; a sole voter counts too. */
+  /**
+ * Returns the highest index that is durable on a majority of voters, which may be a sole voter.
+ */
   long majorityIndex(Membership membership, int self) {
     return ofMajority(membership, self, durableIndex, Progress::match, 0);
   }
 
-  /** The last tick since which a majority of voters has been heard of, this server among them. */
+  /**
+ * Returns the latest tick at or after which a majority of voters, counting this server, has responded.
+ */
   long majorityHeardTick(Membership membership, int self, long nowTick) {
     return ofMajority(membership, self, nowTick, Progress::heardTick, startTick);
   }
 
-  /** The largest value that a majority of voters has reached; none is below the smallest. */
+  /**
+ * Returns the highest value that a majority of voters has reached, but at least {@code smallest}.
+ */
   private long ofMajority(
       Membership membership, int self, long own, ToLongFunction<Progress> value, long smallest) {
     long[] values =

@@ -8,18 +8,15 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Read requests at a leader, confirmed by rounds of heartbeats (thesis, section 6.4): a majority
- * that answers a heartbeat sent after the request proves that no newer leader had committed
- * anything before it. Requests that come during a round wait for the next one.
+ * The read requests pending on a leader, which are confirmed by rounds of heartbeats (thesis, section 6.4). If a majority responds to a heartbeat that was sent after a request arrived, no newer leader can have committed anything before that request. Requests that arrive during a round wait for the next one.
  */
 final class LeaderReads {
   /**
-   * A request.
-   *
-   * @param from who asked; the leader itself or a follower
-   * @param index to be committed before it is answered
-   * @param round that must be confirmed
-   */
+ * A pending read request.
+ * @param from the requesting node, either the leader itself or a follower
+ * @param index the index that must be committed before the request completes
+ * @param round the heartbeat round that must be confirmed
+ */
   record Pending(int from, long readId, long index, long round) {}
 
   private final ArrayDeque<Pending> pending = new ArrayDeque<>();
@@ -36,10 +33,9 @@ final class LeaderReads {
   }
 
   /**
-   * Takes a request.
-   *
-   * @return whether a round has to be started by sending heartbeats
-   */
+ * Adds a request.
+ * @return whether the caller must send heartbeats to start a round
+ */
   boolean add(int from, long readId, long index) {
     boolean isIdle = round == confirmedRound;
     pending.addLast(new Pending(from, readId, index, round + 1));
@@ -49,7 +45,9 @@ final class LeaderReads {
     return isIdle;
   }
 
-  /** A server answered a heartbeat of a round. */
+  /**
+ * Records that a server has responded to a heartbeat of the given round.
+ */
   void answered(int nodeId, long answeredRound) {
     if (answeredRound == round && round > confirmedRound) {
       answered.add(nodeId);
@@ -57,10 +55,9 @@ final class LeaderReads {
   }
 
   /**
-   * Confirms the round if it has its majority.
-   *
-   * @return whether another has to be started by sending heartbeats
-   */
+ * Confirms the current round if a majority has responded.
+ * @return whether the caller must send heartbeats to start another round
+ */
   boolean confirm(Membership membership, int self) {
     if (round == confirmedRound) {
       return false;
@@ -77,7 +74,9 @@ final class LeaderReads {
     return isMore;
   }
 
-  /** What is confirmed and committed. */
+  /**
+ * Removes and returns the requests whose round is confirmed and whose index is committed.
+ */
   List<Pending> takeReady(long commitIndex) {
     var ready = new ArrayList<Pending>();
     while (!pending.isEmpty()
@@ -88,7 +87,9 @@ final class LeaderReads {
     return ready;
   }
 
-  /** Everything, to be refused. */
+  /**
+ * Removes and returns all requests so that the caller can reject them.
+ */
   List<Pending> takeAll() {
     var all = List.copyOf(pending);
     pending.clear();

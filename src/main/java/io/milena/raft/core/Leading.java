@@ -14,7 +14,9 @@ import io.milena.raft.Snapshot;
 import java.util.List;
 import java.util.OptionalInt;
 
-/** What a leader does: replicate, commit, watch its majority, hand over. */
+/**
+ * Implements the leader's duties: replicating and committing entries, checking that it still has a majority, and transferring leadership.
+ */
 final class Leading {
   private final Server server;
 
@@ -22,7 +24,9 @@ final class Leading {
     this.server = server;
   }
 
-  /** Won an election. */
+  /**
+ * Makes this server the leader after it has won an election.
+ */
   void start() {
     var leader = new Leader(server.log.lastIndex() + 1, server.nowTick);
     for (long index = server.log.commitIndex() + 1; index <= server.log.lastIndex(); index++) {
@@ -50,7 +54,9 @@ final class Leading {
     }
   }
 
-  /** Appends an entry if there is room for it and leadership is not being handed over. */
+  /**
+ * Appends an entry unless the limit on uncommitted bytes is reached or a leadership transfer is in progress.
+ */
   ProposalOutcome propose(Leader leader, long proposalId, EntryPayload payload) {
     if (leader.transferTarget.isPresent()) {
       return refused(proposalId, ProposalOutcome.Reason.TRANSFERRING);
@@ -65,14 +71,17 @@ final class Leading {
     return new ProposalOutcome.Appended(proposalId, server.log.last());
   }
 
-  /** Changes the group, one server at a time and one change at a time (thesis, section 4.1). */
+  /**
+ * Changes the membership, one server and one change at a time (thesis, section 4.1).
+ */
   ProposalOutcome changeMembership(Leader leader, long proposalId, MembershipChange change) {
     Membership now = server.log.membership();
     Membership after = now.with(change);
     if (after.equals(now) || after.voters().isEmpty()) {
       return refused(proposalId, ProposalOutcome.Reason.NO_SUCH_CHANGE);
     }
-    // Without an entry of this epoch committed, two majorities need not overlap (thesis, erratum).
+    // Until an entry of this epoch is committed, two majorities might not overlap (thesis,
+    // erratum).
     if (server.log.membershipIndex() > server.log.commitIndex()
         || leader.epochStartIndex > server.log.commitIndex()) {
       return refused(proposalId, ProposalOutcome.Reason.CHANGE_IN_PROGRESS);
@@ -106,7 +115,9 @@ final class Leading {
     }
   }
 
-  /** This server's own log is durable up to an index. */
+  /**
+ * Records that this server's own log is durable up to the given index.
+ */
   void durable(Leader leader, long index) {
     leader.durableIndex = Math.max(leader.durableIndex, index);
     commit(leader);
@@ -162,7 +173,7 @@ final class Leading {
     }
     peer.heard(server.nowTick);
     if (peer.isWaiting() && response.receivedBytes() == peer.sentBytes()) {
-      // An answer to a chunk sent twice; the one that is out will be answered too.
+      // This is the response to a duplicate chunk. The chunk in flight will get its own response.
       return;
     }
     peer.chunkReceived(response.receivedBytes());
@@ -177,7 +188,9 @@ final class Leading {
     confirmReads(leader);
   }
 
-  /** At the end of a step: tells followers what they were not told. */
+  /**
+ * Sends new entries and the new commit index to the followers. Called at the end of a step.
+ */
   void flush(Leader leader) {
     if (!leader.hasNews) {
       return;
@@ -189,7 +202,9 @@ final class Leading {
     });
   }
 
-  /** Hands out reads that became ready. */
+  /**
+ * Completes the reads that have become ready.
+ */
   void answerReads(Leader leader) {
     for (LeaderReads.Pending read : leader.reads.takeReady(server.log.commitIndex())) {
       if (read.from() == server.self()) {
@@ -210,7 +225,8 @@ final class Leading {
 
   private void commit(Leader leader) {
     long index = leader.majorityIndex(server.log.membership(), server.self());
-    // Only entries of this epoch commit by counting (Raft, section 5.4.2 and figure 8).
+    // Only entries of this epoch are committed by counting replicas (Raft, section 5.4.2 and figure
+    // 8).
     boolean isProgress =
         index > server.log.commitIndex() && server.log.epochAt(index) == server.epoch();
     if (!isProgress) {
@@ -228,7 +244,9 @@ final class Leading {
     }
   }
 
-  /** Removed from the voters: helps the best of them to take over. */
+  /**
+ * Resigns after this server was removed from the voters, and prompts the most up-to-date voter to take over.
+ */
   private void resign(Leader leader) {
     flush(leader);
     int successor = furthestVoter(leader);
@@ -296,7 +314,8 @@ final class Leading {
 
   private void sendHeartbeats(Leader leader) {
     leader.ticksSinceHeartbeat = 0;
-    // Answers to the last heartbeat are as old as that.
+    // Responses to the previous heartbeat are one heartbeat interval old, so that interval does not
+    // count as missed.
     int ticksSilent = Math.max(0, server.ticksSilent - server.config.heartbeatTicks());
     leader.peers.forEach((peer, progress) ->
         server.send(
@@ -308,7 +327,9 @@ final class Leading {
                 ticksSilent)));
   }
 
-  /** Sends what the other may get now. */
+  /**
+ * Sends a peer as many pending entries as flow control allows.
+ */
   private void replicateTo(Leader leader, int to) {
     Progress peer = leader.peers.get(to);
     if (server.role() != leader || peer == null) {

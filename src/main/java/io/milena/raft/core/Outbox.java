@@ -49,7 +49,9 @@ final class Outbox {
     install = Optional.of(received);
   }
 
-  /** At a start the state machine gets what is durable already. */
+  /**
+ * Passes the snapshot that is already durable to the state machine at startup.
+ */
   void restore(Snapshot durable) {
     install = Optional.of(durable);
   }
@@ -73,7 +75,9 @@ final class Outbox {
         || !entries.isEmpty();
   }
 
-  /** Everything collected; starts anew. */
+  /**
+ * Returns the collected effects and clears the outbox.
+ */
   Effects take(List<Entry> apply) {
     Persist persist =
         mustPersist()

@@ -5,18 +5,26 @@ import io.milena.raft.Snapshot;
 import java.util.ArrayDeque;
 
 /**
- * What a leader knows of one other server's log, and how fast it may send to it.
+ * The leader's view of a peer's log, and the flow control for sending to that peer.
  *
  * <p>Invariant: {@code match < next}.
  */
 final class Progress {
-  /** How entries are sent. */
+  /**
+ * The way in which entries are sent to the peer.
+ */
   enum State {
-    /** One message at a time, until the place where the logs agree is found. */
+    /**
+ * One request is sent at a time, until the last index at which the logs match is found.
+ */
     PROBE,
-    /** Ahead of acknowledgements, up to a number of messages. */
+    /**
+ * Requests are pipelined, up to the in-flight limit.
+ */
     REPLICATE,
-    /** Not at all: it gets a snapshot, chunk by chunk. */
+    /**
+ * No entries are sent. The peer receives a snapshot in chunks.
+ */
     SNAPSHOT
   }
 
@@ -26,16 +34,22 @@ final class Progress {
   private long match;
   private long next;
 
-  /** Tick at which it last answered, or {@link #NEVER}. */
+  /**
+ * The tick of the peer's last response, or {@link #NEVER}.
+ */
   private long heardTick = NEVER;
 
-  /** In PROBE: a message is out. In SNAPSHOT: a chunk is out. Heartbeat answers clear it. */
+  /**
+ * Whether a request (in PROBE) or a chunk (in SNAPSHOT) is in flight. A heartbeat response clears the flag.
+ */
   private boolean waiting;
 
   private Snapshot sending = Snapshot.bootstrap(Membership.EMPTY);
   private long sentBytes;
 
-  /** Last index of each append that is out, oldest first. */
+  /**
+ * The last index of each append request in flight, oldest first.
+ */
   private final ArrayDeque<Long> inflight = new ArrayDeque<>();
 
   private final int inflightMax;
@@ -82,11 +96,13 @@ final class Progress {
           inflight.addLast(lastIndex);
         }
       }
-      case SNAPSHOT -> throw new IllegalStateException("Appends wait for the snapshot");
+      case SNAPSHOT -> throw new IllegalStateException("Cannot send entries while a snapshot is being sent");
     }
   }
 
-  /** The other server has everything up to an index. */
+  /**
+ * Records that the peer has all entries up to the index, and returns whether its match index advanced.
+ */
   boolean acknowledged(long index) {
     boolean isNews = index > match;
     match = Math.max(match, index);
@@ -102,10 +118,9 @@ final class Progress {
   }
 
   /**
-   * The other server does not have {@code rejectedIndex}.
-   *
-   * @return false where this is old news
-   */
+ * Records that the peer's log does not match at {@code rejectedIndex}.
+ * @return false if the rejection is stale
+ */
   boolean rejected(long rejectedIndex, long possibleMatch) {
     return switch (state) {
       case REPLICATE -> {
@@ -136,7 +151,9 @@ final class Progress {
     }
   }
 
-  /** A heartbeat was answered: whatever was out may have been lost, so one more may go. */
+  /**
+ * Handles a heartbeat response. Requests in flight may have been lost, so one more may be sent.
+ */
   void heartbeatAnswered() {
     waiting = false;
     if (inflight.size() >= inflightMax) {
@@ -174,7 +191,7 @@ final class Progress {
   void checkInvariants(long lastIndex) {
     if (match >= next || match > lastIndex || inflight.size() > inflightMax) {
       throw new IllegalStateException(
-          "Progress " + state + " match " + match + " next " + next + " of " + lastIndex);
+          "Invalid progress in state " + state + ": match " + match + ", next " + next + ", last index " + lastIndex);
     }
   }
 

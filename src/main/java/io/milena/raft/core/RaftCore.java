@@ -20,18 +20,11 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * One server of a Raft group, as a deterministic state machine: inputs and logical ticks in, {@link
- * Effects} out. No clock, no thread, no disk, no network; the same inputs and seed give the same
- * effects.
+ * One server of a Raft quorum, implemented as a deterministic state machine that turns inputs and logical ticks into {@link Effects}. It uses no clock, threads, disk or network, so the same inputs and seed produce the same effects.
  *
- * <p>How to drive it: build it from the {@link DurableState} found on disk, call {@link #start}
- * once, then {@link #step} for everything that happens, and carry out the effects of each call in
- * order (see {@link Effects}). One thread at a time.
+ * <p>To use it, construct it from the {@link DurableState} recovered from disk, call {@link #start} once, and then call {@link #step} for every event. Carry out the effects of each call in order (see {@link Effects}). This class is not thread-safe.
  *
- * <p>"Raft" in comments here is Ongaro and Ousterhout, <em>In Search of an Understandable Consensus
- * Algorithm</em> (extended version); "thesis" is Ongaro, <em>Consensus: Bridging Theory and
- * Practice</em>. Their term is called epoch, as in Kafka. Broken invariants throw {@link
- * IllegalStateException}: the server must then be stopped.
+ * <p>In the comments, "Raft" refers to Ongaro and Ousterhout, <em>In Search of an Understandable Consensus Algorithm</em> (extended version), and "thesis" to Ongaro, <em>Consensus: Bridging Theory and Practice</em>. A Raft term is called an epoch, as in Kafka. A violated invariant throws {@link IllegalStateException}, after which the server must be stopped.
  */
 public final class RaftCore {
   private final Server server;
@@ -39,15 +32,18 @@ public final class RaftCore {
   private final Following following;
   private final Elections elections;
 
-  /** A {@link Persist} that was handed out and what it makes durable. */
+  /**
+ * A {@link Persist} that is not yet acknowledged, and the end of the log that it makes durable.
+ */
   private record Unacknowledged(long sequence, int epoch, long lastIndex) {}
 
   private final ArrayDeque<Unacknowledged> unacknowledged = new ArrayDeque<>();
 
   /**
-   * @param durable what was made durable in earlier lives
-   * @param seed for election timeouts; different in each life and on each node
-   */
+ * Creates a server from its recovered state.
+ * @param durable the state that earlier incarnations made durable
+ * @param seed the random seed for election timeouts, which must differ between incarnations and between nodes
+ */
   public RaftCore(RaftConfig config, DurableState durable, long seed) {
     server = new Server(config, durable, seed);
     leading = new Leading(server);
@@ -56,9 +52,8 @@ public final class RaftCore {
   }
 
   /**
-   * To be called once, before any step. Restores the state machine from the durable snapshot, and
-   * makes a sole voter leader at once.
-   */
+ * Restores the state machine from the durable snapshot and, if this server is the sole voter, makes it the leader immediately. Must be called once, before the first step.
+ */
   public Effects start() {
     if (server.log.snapshot().position().index() > 0) {
       server.out.restore(server.log.snapshot());
@@ -67,7 +62,9 @@ public final class RaftCore {
     return finish();
   }
 
-  /** Takes one input. */
+  /**
+ * Processes one input and returns its effects.
+ */
   public Effects step(Input input) {
     accept(input);
     return finish();
@@ -81,60 +78,69 @@ public final class RaftCore {
     return server.epoch();
   }
 
-  /** Who leads this epoch as far as this server knows, or {@link HardState#NOBODY}. */
+  /**
+ * Returns the leader of this epoch as known to this server, or {@link HardState#NOBODY}.
+ */
   public int leaderId() {
     return server.leaderId();
   }
 
-  /** Whether this server leads, as far as it knows: a newer leader may exist. */
+  /**
+ * Returns whether this server considers itself the leader. A newer leader may already exist.
+ */
   public boolean isLeader() {
     return server.role() instanceof Leader;
   }
 
-  /** Ticks since the leader, be it this server, had its majority, as far as this server knows. */
+  /**
+ * Returns the number of ticks since the leader, which may be this server, was last known to be in contact with a majority.
+ */
   public int ticksSilent() {
     return server.ticksSilent;
   }
 
   /**
-   * For how many ticks there is nothing to do unless something is heard: until a follower with a
-   * leader misses it. 0 where anything else may wait for time.
-   */
+ * Returns the number of ticks during which this server has nothing to do unless a message arrives. For a follower with a leader and no pending reads, this is the time until its election timeout. In all other cases it is 0.
+ */
   public int ticksAtRest() {
     boolean follows = server.role() instanceof Follower && server.leaderId() != HardState.NOBODY;
     return follows && server.reads.size() == 0 ? server.ticksToElection() : 0;
   }
 
   /**
-   * Whether this server leads and has handed out for applying everything that earlier leaders
-   * committed: only then does its state machine show what it may decide on.
-   */
+ * Returns whether this server is the leader and has passed everything that earlier leaders committed to the state machine. Only then is the state machine a valid basis for decisions.
+ */
   public boolean isLeaderUpToDate() {
     return server.role() instanceof Leader leader
         && server.log.appliedIndex() >= leader.epochStartIndex;
   }
 
   /**
-   * Whether it {@linkplain #isLeaderUpToDate may decide} and is not about to hand its leadership
-   * over: while it is, proposals are refused, which ends within an election timeout.
-   */
+ * Returns whether this server is an {@linkplain #isLeaderUpToDate up-to-date leader} with no leadership transfer in progress. Proposals are rejected during a transfer, which lasts at most one election timeout.
+ */
   public boolean takesProposals() {
     return isLeaderUpToDate()
         && server.role() instanceof Leader leader
         && leader.transferTarget.isEmpty();
   }
 
-  /** Whether a leader must refuse a change of the group for now: the last one is not committed. */
+  /**
+ * Returns whether the last membership change is still uncommitted, in which case the leader rejects further changes.
+ */
   public boolean isMembershipChanging() {
     return server.log.membershipIndex() > server.log.commitIndex();
   }
 
-  /** The newest membership in the log, committed or not. */
+  /**
+ * Returns the latest membership in the log, whether or not it is committed.
+ */
   public Membership membership() {
     return server.log.membership();
   }
 
-  /** A picture of this server; costs an allocation for each peer. */
+  /**
+ * Returns the current status of this server. Allocates an object for each peer.
+ */
   public RaftStatus status() {
     Map<Integer, RaftStatus.Peer> peers = new HashMap<>();
     if (server.role() instanceof Leader leader) {
@@ -165,14 +171,15 @@ public final class RaftCore {
   }
 
   /**
-   * Throws where this server's state contradicts itself. Costs a walk over the log in memory: for
-   * tests.
-   */
+ * Throws if this server's state is inconsistent. Scans the in-memory log, so it is intended for tests.
+ */
   public void checkInvariants() {
     server.checkInvariants();
   }
 
-  /** For checkers that look at all servers of a group at once. */
+  /**
+ * Returns the log, for tests that check invariants across all servers of a quorum.
+ */
   RaftLog log() {
     return server.log;
   }
@@ -232,7 +239,7 @@ public final class RaftCore {
   private void persisted(long sequence) {
     while (!unacknowledged.isEmpty() && unacknowledged.peekFirst().sequence() <= sequence) {
       Unacknowledged durable = unacknowledged.removeFirst();
-      // What an earlier epoch wrote may have been replaced since.
+      // Entries written in an earlier epoch may have been replaced since.
       if (server.role() instanceof Leader leader && durable.epoch() == server.epoch()) {
         leading.durable(leader, durable.lastIndex());
       }
@@ -260,11 +267,7 @@ public final class RaftCore {
   private void snapshotTaken(long index, byte[] data) {
     if (index > server.log.appliedIndex()) {
       throw new IllegalArgumentException(
-          "A snapshot at "
-              + index
-              + " holds what was not applied; "
-              + server.log.appliedIndex()
-              + " is the last that was");
+          "Cannot take a snapshot at index " + index + ": the last applied index is " + server.log.appliedIndex());
     }
     if (index > server.log.snapshot().position().index()) {
       server.out.snapshotTaken(server.log.compact(index, data, server.config.retainedEntries()));
@@ -335,10 +338,9 @@ public final class RaftCore {
   }
 
   /**
-   * Follows a newer epoch, and turns away what comes from an older one.
-   *
-   * @return whether the message is to be looked at
-   */
+ * Moves to the message's epoch if it is newer, and filters out messages from older epochs.
+ * @return whether the message should be processed
+ */
   private boolean enterEpochOf(int from, Message message) {
     return switch (message) {
       case Message.PreVoteRequest _ -> true;
@@ -372,7 +374,8 @@ public final class RaftCore {
 
   private boolean followLeader(int from, int epoch) {
     if (epoch < server.epoch()) {
-      // Tells a deposed leader, or one whose followers were cut off, about the newer epoch.
+      // Notify a deposed leader, or one that was partitioned from its followers, of the newer
+      // epoch.
       server.send(from, new Message.HeartbeatResponse(server.epoch(), 0));
       return false;
     }

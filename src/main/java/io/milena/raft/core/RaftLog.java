@@ -12,8 +12,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The log as a server has it in memory: a snapshot, some entries before its end kept for slow
- * followers, and all after it.
+ * A server's in-memory log. It consists of a snapshot, all entries after the snapshot, and some entries before it that are retained for slow followers.
  *
  * <p>Invariant: {@code base.index <= snapshot.index <= applied <= commit <= last}.
  */
@@ -25,7 +24,9 @@ final class RaftLog {
 
   private final ArrayList<Entry> entries;
 
-  /** By the index each came into force at; the first is the snapshot's or an older one. */
+  /**
+ * The memberships by the index at which each took effect. The first is the snapshot's membership or an older one.
+ */
   private final TreeMap<Long, Membership> memberships = new TreeMap<>();
 
   private long commitIndex;
@@ -70,25 +71,30 @@ final class RaftLog {
   }
 
   /**
-   * Whether a node is a voter in the newest membership, or in an earlier one that may still be the
-   * newest committed one.
-   */
+ * Returns whether a node is a voter in the latest membership, or in an earlier one that may still be the latest committed membership.
+ */
   boolean mayBeVoter(int nodeId) {
     return memberships.tailMap(memberships.floorKey(commitIndex), true).values().stream()
         .anyMatch(membership -> membership.voters().contains(nodeId));
   }
 
-  /** Where the membership in force came into force. */
+  /**
+ * Returns the index at which the current membership took effect.
+ */
   long membershipIndex() {
     return memberships.lastKey();
   }
 
-  /** Whether the epoch of this index is known: it is not before the base nor after the end. */
+  /**
+ * Returns whether the index is between the base and the end of the log, so that its epoch is known.
+ */
   boolean covers(long index) {
     return index >= base.index() && index <= lastIndex();
   }
 
-  /** The epoch at a covered index. */
+  /**
+ * Returns the epoch at an index that the log {@linkplain #covers covers}.
+ */
   int epochAt(long index) {
     return index == base.index() ? base.epoch() : entry(index).epoch();
   }
@@ -102,9 +108,8 @@ final class RaftLog {
   }
 
   /**
-   * The last position at or before {@code bound} that a log with {@code bound}'s epoch there could
-   * share: skips all of a wrong epoch at once (Raft, end of section 5.3).
-   */
+ * Returns the last position at or before {@code bound} at which this log could match a log that contains {@code bound}. This skips all entries of a conflicting epoch in one step (Raft, end of section 5.3).
+ */
   LogPosition lastPossibleMatch(LogPosition bound) {
     long index = Math.min(bound.index(), lastIndex());
     while (index > base.index() && epochAt(index) > bound.epoch()) {
@@ -113,7 +118,9 @@ final class RaftLog {
     return index < base.index() ? new LogPosition(index, 0) : positionAt(index);
   }
 
-  /** Entries from an index on, up to a size, at least one where there is one. */
+  /**
+ * Returns up to {@code maxBytes} of entries starting at {@code from}, but at least one entry if there is any.
+ */
   List<Entry> slice(long from, int maxBytes) {
     int start = offset(from);
     int end = start;
@@ -140,7 +147,9 @@ final class RaftLog {
     noteMembership(entry);
   }
 
-  /** Drops entries from an index on, inclusive. A committed one must never be dropped. */
+  /**
+ * Removes the entries at and after the index. Committed entries must never be removed.
+ */
   void truncateFrom(long index) {
     if (index <= commitIndex) {
       throw new IllegalStateException(
@@ -150,7 +159,9 @@ final class RaftLog {
     memberships.tailMap(index, true).clear();
   }
 
-  /** The commit index never goes back. */
+  /**
+ * Advances the commit index. A lower index is ignored.
+ */
   void commitTo(long index) {
     if (index > lastIndex()) {
       throw new IllegalStateException("Cannot commit " + index + ": the log ends at " + last());
@@ -158,7 +169,9 @@ final class RaftLog {
     commitIndex = Math.max(commitIndex, index);
   }
 
-  /** What is committed and was not handed out; the caller hands it out. */
+  /**
+ * Returns the committed entries that were not returned before, and marks them as applied.
+ */
   List<Entry> takeCommitted() {
     if (appliedIndex == commitIndex) {
       return List.of();
@@ -168,7 +181,9 @@ final class RaftLog {
     return taken;
   }
 
-  /** Replaces the whole log by another server's snapshot. */
+  /**
+ * Replaces the whole log with a snapshot from another server.
+ */
   void install(Snapshot newSnapshot) {
     snapshot = newSnapshot;
     base = newSnapshot.position();
@@ -179,7 +194,9 @@ final class RaftLog {
     appliedIndex = base.index();
   }
 
-  /** Takes note of this server's own snapshot and drops all but some entries before it. */
+  /**
+ * Records this server's own snapshot and discards the entries that it covers, except for the last {@code retainedEntries}.
+ */
   Snapshot compact(long index, byte[] data, int retainedEntries) {
     snapshot = new Snapshot(positionAt(index), memberships.floorEntry(index).getValue(), data);
     long newBase = index - retainedEntries;
@@ -195,13 +212,13 @@ final class RaftLog {
 
   void checkInvariants() {
     check(base.index() <= snapshot.position().index(), "base is after the snapshot");
-    check(snapshot.position().index() <= appliedIndex, "snapshot is not applied");
-    check(appliedIndex <= commitIndex, "applied is not committed");
-    check(commitIndex <= lastIndex(), "committed is not in the log");
+    check(snapshot.position().index() <= appliedIndex, "snapshot index exceeds the applied index");
+    check(appliedIndex <= commitIndex, "applied index exceeds the commit index");
+    check(commitIndex <= lastIndex(), "commit index exceeds the last index");
     LogPosition previous = base;
     for (Entry entry : entries) {
       check(entry.index() == previous.index() + 1, "gap");
-      check(entry.epoch() >= previous.epoch(), "epochs go back");
+      check(entry.epoch() >= previous.epoch(), "epochs decrease");
       previous = positionOf(entry);
     }
   }

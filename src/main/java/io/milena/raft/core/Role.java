@@ -1,4 +1,6 @@
 package io.milena.raft.core;
 
-/** What a server is at the moment, with the state that goes with it. */
+/**
+ * The current role of a server, together with the state specific to that role.
+ */
 sealed interface Role permits Follower, PreCandidate, Candidate, Leader {}

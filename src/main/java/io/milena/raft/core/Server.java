@@ -11,10 +11,9 @@ import io.milena.raft.ReadOutcome;
 import java.util.SplittableRandom;
 
 /**
- * The state that all rules share, and the only place that moves between roles and epochs.
+ * The state that the election, leader and follower rules share. All role and epoch transitions go through this class.
  *
- * <p>Invariants: the hard state is never behind what any message in the outbox says; {@code
- * hardState.epoch() >= log.last().epoch()}.
+ * <p>Invariants: no message in the outbox reflects a newer state than the hard state, and {@code hardState.epoch() >= log.last().epoch()}.
  */
 final class Server {
   final RaftConfig config;
@@ -25,16 +24,19 @@ final class Server {
   private HardState hardState;
   private Role role = new Follower(NOBODY);
 
-  /** Ticks since this server started. */
+  /**
+ * The number of ticks since this server started.
+ */
   long nowTick;
 
   /**
-   * Ticks since a leader of this epoch was heard that had its majority, a vote was given or a
-   * campaign began; of a leader: since it had its majority.
-   */
+ * The election timer. On a leader, it counts the ticks since the last contact with a majority. On other servers, it counts the ticks since the last message from a leader of this epoch that had a majority, the last granted vote or the start of a campaign.
+ */
   int ticksSilent;
 
-  /** How many of them make a follower campaign, and a leader give up. */
+  /**
+ * The value of the election timer at which a follower campaigns and a leader resigns.
+ */
   private int electionTimeoutTicks;
 
   Server(RaftConfig config, DurableState durable, long seed) {
@@ -62,7 +64,9 @@ final class Server {
     return role;
   }
 
-  /** Who leads this epoch, as far as is known. */
+  /**
+ * Returns the leader of this epoch, if known.
+ */
   int leaderId() {
     return switch (role) {
       case Follower(int leaderId) -> leaderId;
@@ -76,9 +80,8 @@ final class Server {
   }
 
   /**
-   * Whether this server may stand for election. One that is removed by an entry that is not
-   * committed still may: its log may be the only one that can win (thesis, section 4.2.2).
-   */
+ * Returns whether this server may stand for election. A server whose removal is not committed yet still may, because its log may be the only one that can win (thesis, section 4.2.2).
+ */
   boolean mayCampaign() {
     return log.mayBeVoter(self());
   }
@@ -87,17 +90,23 @@ final class Server {
     return ticksToElection() == 0;
   }
 
-  /** After how many more ticks of silence an election is due. */
+  /**
+ * Returns the number of ticks until the election timeout expires.
+ */
   int ticksToElection() {
     return Math.max(0, electionTimeoutTicks - ticksSilent);
   }
 
-  /** Whether a peer of this leader has answered within the last election timeout. */
+  /**
+ * Returns whether a peer of this leader has responded within the last election timeout.
+ */
   boolean isActive(Progress peer) {
     return peer.heardTick() > nowTick - config.electionTicks();
   }
 
-  /** Lets the next election come after exactly so many ticks of silence. */
+  /**
+ * Restarts the election timer with exactly the given timeout.
+ */
   void electionIn(int ticks) {
     ticksSilent = 0;
     electionTimeoutTicks = ticks;
@@ -119,7 +128,9 @@ final class Server {
     }
   }
 
-  /** Follows a leader or nobody, in this epoch or a newer one. */
+  /**
+ * Becomes a follower in the current or a newer epoch. The leader may be unknown.
+ */
   void becomeFollower(int epoch, int leaderId) {
     if (epoch > epoch()) {
       setHardState(new HardState(epoch, NOBODY));
@@ -134,7 +145,9 @@ final class Server {
     drawElectionTimeout();
   }
 
-  /** Enters a new epoch, with a vote for itself. */
+  /**
+ * Enters a new epoch and votes for this server.
+ */
   void becomeCandidate(Candidate candidate) {
     setHardState(new HardState(epoch() + 1, self()));
     role = candidate;
@@ -146,7 +159,9 @@ final class Server {
     ticksSilent = 0;
   }
 
-  /** Waits for the candidate to win, and does not stand against it meanwhile. */
+  /**
+ * Votes for the candidate and restarts the election timer, so that this server does not compete with it.
+ */
   void voteFor(int candidate) {
     setHardState(new HardState(epoch(), candidate));
     if (role instanceof PreCandidate) {
@@ -179,16 +194,16 @@ final class Server {
 
   void checkInvariants() {
     log.checkInvariants();
-    check(epoch() >= log.last().epoch(), "the log is of a newer epoch");
+    check(epoch() >= log.last().epoch(), "the log has a newer epoch than the hard state");
     switch (role) {
-      case Follower(int leaderId) -> check(leaderId != self(), "follows itself");
-      case PreCandidate(var granted) -> check(granted.contains(self()), "is not for itself");
+      case Follower(int leaderId) -> check(leaderId != self(), "the follower is its own leader");
+      case PreCandidate(var granted) -> check(granted.contains(self()), "the pre-candidate lacks its own pre-vote");
       case Candidate(var granted, _) ->
-          check(granted.contains(self()) && votedFor() == self(), "has no vote of its own");
+          check(granted.contains(self()) && votedFor() == self(), "the candidate lacks its own vote");
       case Leader leader -> {
-        check(leader.epochStartIndex <= log.lastIndex(), "has lost its first entry");
-        check(leader.durableIndex <= log.lastIndex(), "more durable than written");
-        check(votedFor() == self(), "leads without its own vote");
+        check(leader.epochStartIndex <= log.lastIndex(), "the leader's first entry is missing from its log");
+        check(leader.durableIndex <= log.lastIndex(), "the durable index exceeds the last index");
+        check(votedFor() == self(), "the leader lacks its own vote");
         leader.peers.values().forEach(peer -> peer.checkInvariants(log.lastIndex()));
       }
     }

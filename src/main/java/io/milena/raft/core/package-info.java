@@ -1,6 +1,5 @@
 /**
- * The rules of one server of a Raft group, behind {@link io.milena.raft.core.RaftCore}; what goes
- * in and comes out is in the package above.
+ * The implementation of a Raft server. The entry point is {@link io.milena.raft.core.RaftCore}; its input and output types are in the parent package.
  */
 @NullMarked
 package io.milena.raft.core;
