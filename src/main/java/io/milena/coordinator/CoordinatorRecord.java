@@ -8,13 +8,15 @@ import org.jspecify.annotations.Nullable;
 public interface CoordinatorRecord {
 
   /**
- * Returns the key of the entity that the record belongs to, such as a group ID or a transactional ID.
- */
+   * Returns the key of the entity that the record belongs to, such as a group ID or a transactional
+   * ID.
+   */
   String key();
 
   /**
- * Returns a description, for logging, of why this release cannot interpret the record, or null if it can.
- */
+   * Returns a description, for logging, of why this release cannot interpret the record, or null if
+   * it can.
+   */
   default @Nullable String unknown() {
     return null;
   }

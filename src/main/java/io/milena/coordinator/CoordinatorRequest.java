@@ -5,23 +5,21 @@ import org.apache.kafka.common.protocol.Message;
 
 /**
  * A request for one coordinated entity, expressed in Kafka's message classes.
+ *
  * @param <A> the type of the response, or of the part of the response that concerns this entity
  */
 public interface CoordinatorRequest<A extends Message> {
 
-  /**
- * Returns the key of the target entity, such as a group ID or a transactional ID.
- */
+  /** Returns the key of the target entity, such as a group ID or a transactional ID. */
   String key();
 
-  /**
- * Returns a response that contains only the given error.
- */
+  /** Returns a response that contains only the given error. */
   A refusal(Errors error);
 
   /**
- * Returns whether this request is rejected while too many appends are in flight. This applies to requests that clients can send in any number without waiting for responses.
- */
+   * Returns whether this request is rejected while too many appends are in flight. This applies to
+   * requests that clients can send in any number without waiting for responses.
+   */
   default boolean isRefusedWhenBusy() {
     return false;
   }

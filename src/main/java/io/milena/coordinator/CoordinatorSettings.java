@@ -4,6 +4,7 @@ import java.util.Map;
 
 /**
  * The settings that the coordinator actors need for one type of coordinator.
+ *
  * @param topic the name of the internal topic
  * @param partitions the number of partitions that the topic is created with
  * @param replicationFactor the desired replication factor, which is capped at the number of nodes

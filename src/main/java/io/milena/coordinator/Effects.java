@@ -6,13 +6,14 @@ import org.apache.kafka.common.protocol.Message;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The actions that a state machine requests in a step. The caller writes the {@link #appends} in order and reports the outcome of each to {@link Coordinated#appended}, sends the {@link #replies} immediately, and starts the {@link #errands}. A response that depends on an append is emitted only after that append has been reported as complete.
+ * The actions that a state machine requests in a step. The caller writes the {@link #appends} in
+ * order and reports the outcome of each to {@link Coordinated#appended}, sends the {@link #replies}
+ * immediately, and starts the {@link #errands}. A response that depends on an append is emitted
+ * only after that append has been reported as complete.
  */
 public final class Effects {
 
-  /**
- * The request ID that indicates that no client is waiting for a response.
- */
+  /** The request ID that indicates that no client is waiting for a response. */
   public static final long NOBODY = -1;
 
   private final List<Append> appends = new ArrayList<>(1);
@@ -20,12 +21,14 @@ public final class Effects {
   private final List<Errand> errands = new ArrayList<>(0);
 
   /**
- * A batch of records to append.
- * @param appendId the ID to report the outcome with
- * @param records the records to write atomically
- * @param producer the producer in whose transaction the records are written, or null
- * @param requiresSync whether every in-sync replica must flush the records before the append completes
- */
+   * A batch of records to append.
+   *
+   * @param appendId the ID to report the outcome with
+   * @param records the records to write atomically
+   * @param producer the producer in whose transaction the records are written, or null
+   * @param requiresSync whether every in-sync replica must flush the records before the append
+   *     completes
+   */
   public record Append(
       long appendId,
       List<CoordinatorRecord> records,
@@ -33,50 +36,43 @@ public final class Effects {
       boolean requiresSync) {}
 
   /**
- * The ID and epoch of a transactional producer.
- * @param verification identifies the transaction if all of the producer's transactions share one epoch; otherwise 0
- * @param isDurable whether its transaction must survive a power failure
- */
+   * The ID and epoch of a transactional producer.
+   *
+   * @param verification identifies the transaction if all of the producer's transactions share one
+   *     epoch; otherwise 0
+   * @param isDurable whether its transaction must survive a power failure
+   */
   public record Producer(long id, short epoch, long verification, boolean isDurable) {}
 
   /**
- * A response to send.
- * @param requestId the ID of the request
- * @param response the response body
- */
+   * A response to send.
+   *
+   * @param requestId the ID of the request
+   * @param response the response body
+   */
   public record Reply(long requestId, Message response) {}
 
-  /**
- * Returns the appends to write, in order.
- */
+  /** Returns the appends to write, in order. */
   public List<Append> appends() {
     return appends;
   }
 
-  /**
- * Returns the responses to send, in order.
- */
+  /** Returns the responses to send, in order. */
   public List<Reply> replies() {
     return replies;
   }
 
-  /**
- * Returns the tasks to start.
- */
+  /** Returns the tasks to start. */
   public List<Errand> errands() {
     return errands;
   }
 
-  /**
- * Appends records.
- */
+  /** Appends records. */
   public void append(long appendId, List<? extends CoordinatorRecord> records) {
     append(appendId, records, null);
   }
 
-  /**
- * Appends records, within the producer's transaction if {@code producer} is not null.
- */
+  /** Appends records, within the producer's transaction if {@code producer} is not null. */
   public void append(
       long appendId, List<? extends CoordinatorRecord> records, @Nullable Producer producer) {
     appends.add(
@@ -89,18 +85,14 @@ public final class Effects {
     appends.add(new Append(appendId, List.of(record), null, requiresSync));
   }
 
-  /**
- * Responds to a request. Does nothing if the request ID is {@link #NOBODY}.
- */
+  /** Responds to a request. Does nothing if the request ID is {@link #NOBODY}. */
   public void reply(long requestId, Message response) {
     if (requestId != NOBODY) {
       replies.add(new Reply(requestId, response));
     }
   }
 
-  /**
- * Requests that a task be started.
- */
+  /** Requests that a task be started. */
   public void send(Errand errand) {
     errands.add(errand);
   }

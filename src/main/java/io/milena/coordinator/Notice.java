@@ -2,9 +2,7 @@ package io.milena.coordinator;
 
 import java.util.Set;
 
-/**
- * An event in the cluster that coordinated entities may have to react to.
- */
+/** An event in the cluster that coordinated entities may have to react to. */
 public sealed interface Notice {
 
   /** Topics were deleted. */
@@ -15,7 +13,8 @@ public sealed interface Notice {
   }
 
   /**
- * A transaction has ended in the partition that stores the entities. The records written in it take effect if it committed, and are discarded if it aborted.
- */
+   * A transaction has ended in the partition that stores the entities. The records written in it
+   * take effect if it committed, and are discarded if it aborted.
+   */
   record TransactionEnded(long producerId, boolean committed) implements Notice {}
 }

@@ -31,9 +31,7 @@ public final class RecordWriter {
     return int32((int) (value >>> 32)).int32((int) value);
   }
 
-  /**
- * Writes an unsigned varint: seven bits per byte, least significant first.
- */
+  /** Writes an unsigned varint: seven bits per byte, least significant first. */
   public RecordWriter varint(int value) {
     int rest = value;
     while ((rest & ~0x7f) != 0) {
@@ -44,9 +42,7 @@ public final class RecordWriter {
     return this;
   }
 
-  /**
- * Writes the length as an int16, followed by the UTF-8 bytes.
- */
+  /** Writes the length as an int16, followed by the UTF-8 bytes. */
   public RecordWriter string(String value) {
     byte[] utf8 = value.getBytes(StandardCharsets.UTF_8);
     if (utf8.length > Short.MAX_VALUE) {
@@ -58,16 +54,12 @@ public final class RecordWriter {
     return this;
   }
 
-  /**
- * Writes a string like {@link #string}, or the length -1 for null.
- */
+  /** Writes a string like {@link #string}, or the length -1 for null. */
   public RecordWriter nullableString(@Nullable String value) {
     return value == null ? int16(-1) : string(value);
   }
 
-  /**
- * Writes the length plus one as a varint, followed by the UTF-8 bytes.
- */
+  /** Writes the length plus one as a varint, followed by the UTF-8 bytes. */
   public RecordWriter compactString(String value) {
     byte[] utf8 = value.getBytes(StandardCharsets.UTF_8);
     varint(utf8.length + 1);
@@ -75,9 +67,7 @@ public final class RecordWriter {
     return this;
   }
 
-  /**
- * Writes the length as an int32, followed by the bytes.
- */
+  /** Writes the length as an int32, followed by the bytes. */
   public RecordWriter bytes(byte[] value) {
     int32(value.length);
     out.writeBytes(value);

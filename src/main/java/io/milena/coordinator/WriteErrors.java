@@ -2,16 +2,12 @@ package io.milena.coordinator;
 
 import org.apache.kafka.common.protocol.Errors;
 
-/**
- * Interprets the error codes of a coordinator's writes.
- */
+/** Interprets the error codes of a coordinator's writes. */
 public final class WriteErrors {
 
   private WriteErrors() {}
 
-  /**
- * Returns true if the records are in the log, even if the write was not acknowledged in time.
- */
+  /** Returns true if the records are in the log, even if the write was not acknowledged in time. */
   public static boolean isInLog(Errors error) {
     return switch (error) {
       case NONE, REQUEST_TIMED_OUT, NOT_ENOUGH_REPLICAS_AFTER_APPEND -> true;
@@ -19,9 +15,7 @@ public final class WriteErrors {
     };
   }
 
-  /**
- * Maps the error of a failed write to the error that is returned to the client.
- */
+  /** Maps the error of a failed write to the error that is returned to the client. */
   public static Errors toClient(Errors error) {
     return switch (error) {
       case UNKNOWN_TOPIC_OR_PARTITION,

@@ -1,7 +1,12 @@
 /**
- * The abstractions that all coordinators share. A coordinator stores the state of each of its entities (a group or a transactional ID) in a partition of an internal topic, and runs on the leader of that partition.
+ * The abstractions that all coordinators share. A coordinator stores the state of each of its
+ * entities (a group or a transactional ID) in a partition of an internal topic, and runs on the
+ * leader of that partition.
  *
- * <p>A new type of coordinator consists of a state machine ({@link io.milena.coordinator.Coordinated}), its records and its requests, combined in a {@link io.milena.coordinator.CoordinatorKind}. The actors in {@code coordinator.actor} provide the rest: loading, a single writer per entity, appending, replication, replay and failover.
+ * <p>A new type of coordinator consists of a state machine ({@link
+ * io.milena.coordinator.Coordinated}), its records and its requests, combined in a {@link
+ * io.milena.coordinator.CoordinatorKind}. The actors in {@code coordinator.actor} provide the rest:
+ * loading, a single writer per entity, appending, replication, replay and failover.
  */
 @NullMarked
 package io.milena.coordinator;

@@ -8,7 +8,7 @@ import java.util.Set;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
-/** The writes of a group that are under way, in their order. */
+/** The appends that a group has in flight, in the order in which they were started. */
 final class Appends {
 
   private final Map<Long, PendingAppend> underWay = new LinkedHashMap<>();
@@ -23,7 +23,7 @@ final class Appends {
   PendingAppend end(long appendId) {
     @Nullable PendingAppend append = underWay.remove(appendId);
     if (append == null) {
-      throw new IllegalStateException("append " + appendId + " is not under way");
+      throw new IllegalStateException("append " + appendId + " is not in flight");
     }
     return append;
   }
@@ -36,7 +36,7 @@ final class Appends {
     return underWay.isEmpty();
   }
 
-  /** True while the assignment of this generation is being written. */
+  /** Returns true while the assignment of the given generation is being written. */
   boolean hasAssignmentOf(int generation) {
     return underWay.values().stream()
         .anyMatch(append ->
@@ -44,7 +44,7 @@ final class Appends {
                 && assignment.generation() == generation);
   }
 
-  /** Partitions whose committed offset is about to be stored: a deletion must cover them too. */
+  /** Returns the partitions with an offset commit in flight. A deletion must cover these too. */
   Set<TopicPartition> partitionsBeingStored() {
     Set<TopicPartition> partitions = new HashSet<>();
     for (PendingAppend append : underWay.values()) {

@@ -26,13 +26,14 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A consumer group of the classic protocol, and the offsets it committed. What it remembers are
- * committed offsets and stored generations; everything else (who is alive, who waits) is gone with
- * the coordinator, as the protocol allows: members join again.
+ * A consumer group that uses the classic protocol, together with its committed offsets. Only
+ * committed offsets and stored generations are durable. Everything else, such as sessions and
+ * pending requests, is lost when the coordinator moves. The protocol allows this, because members
+ * then rejoin.
  */
 public final class ClassicGroup implements Coordinated {
 
-  /** As ListGroups calls groups of this protocol (KIP-848). */
+  /** The group type that ListGroups reports for this protocol (KIP-848). */
   public static final String TYPE = "classic";
 
   private final String groupId;
@@ -43,10 +44,14 @@ public final class ClassicGroup implements Coordinated {
   private final MemberRules memberRules;
   private final OffsetRules offsets;
 
-  /** The newest stored generation, null when there is none: then no tombstone is needed either. */
+  /**
+   * The latest stored generation, or null if there is none, in which case no tombstone is needed.
+   */
   private @Nullable GroupMetadata stored;
 
-  /** The members as they were last listed: commits are many, and change none of them. */
+  /**
+   * The cached members of the listing entry. Offset commits are frequent and do not change them.
+   */
   private List<GroupStatus.MemberStatus> listedMembers = List.of();
 
   private @Nullable MembersVersion listedMembersVersion;
@@ -72,7 +77,7 @@ public final class ClassicGroup implements Coordinated {
     return rebalance.state();
   }
 
-  /** Version of the membership, from 0. */
+  /** Returns the generation ID, which starts at 0. */
   public int generation() {
     return rebalance.generation();
   }
@@ -87,7 +92,7 @@ public final class ClassicGroup implements Coordinated {
         || !appends.isEmpty();
   }
 
-  /** Whether members were stored with the newest generation: they may still be alive. */
+  /** Returns whether the latest stored generation has members, which may still be alive. */
   @Override
   public boolean isAtWork() {
     GroupMetadata newest = stored;
@@ -138,7 +143,7 @@ public final class ClassicGroup implements Coordinated {
     }
   }
 
-  /** Sessions start anew. */
+  /** Restores the stored generation and restarts the members' session timeouts. */
   @Override
   public Effects resume(Moment now) {
     Effects out = new Effects();
@@ -194,7 +199,8 @@ public final class ClassicGroup implements Coordinated {
       case Sync it -> memberRules.sync(requestId, it, now, out);
       case Leave it -> memberRules.leave(requestId, it, now, out);
       case DeleteOffsets it -> {
-        // Members whose session is over are in nobody's way, even where the timer is late.
+        // Expire sessions first, so that expired members do not block the deletion if the timer is
+        // late.
         rebalance.onTimer(now, out);
         offsets.delete(requestId, it, exists(), out);
       }
@@ -287,9 +293,9 @@ public final class ClassicGroup implements Coordinated {
             offsets.table().all()));
   }
 
-  // ---- what happens without a request
+  // ---- timers and events
 
-  /** Rebalances whose time is up, sessions that expired. */
+  /** Handles rebalance timeouts and expired sessions. */
   @Override
   public Effects onTimer(Moment now) {
     Effects out = new Effects();
@@ -297,7 +303,9 @@ public final class ClassicGroup implements Coordinated {
     return out;
   }
 
-  /** Forgets offsets whose retention is over, and a group without members that has none left. */
+  /**
+   * Deletes expired offsets, and deletes the group itself if it has no members and no offsets left.
+   */
   @Override
   public Effects expire(Moment now) {
     Effects out = new Effects();
@@ -307,7 +315,10 @@ public final class ClassicGroup implements Coordinated {
     return out;
   }
 
-  /** Offsets of deleted topics are forgotten; those of a transaction count, or never will. */
+  /**
+   * Deletes the offsets of deleted topics, or applies or discards the offsets of a transaction that
+   * has ended.
+   */
   @Override
   public Effects take(Notice notice, Moment now) {
     Effects out = new Effects();
@@ -348,7 +359,7 @@ public final class ClassicGroup implements Coordinated {
     }
   }
 
-  /** Everyone who waits is sent to the new coordinator. */
+  /** Fails all pending JoinGroup and SyncGroup requests with NOT_COORDINATOR. */
   @Override
   public Effects stop() {
     Effects out = new Effects();
@@ -360,7 +371,7 @@ public final class ClassicGroup implements Coordinated {
     return out;
   }
 
-  /** What must hold between any two calls; for tests. */
+  /** Checks the invariants that must hold between calls. For tests. */
   void checkInvariants() {
     members.checkInvariants();
     boolean empty = rebalance.state() == GroupState.EMPTY;

@@ -4,15 +4,16 @@ import java.util.OptionalLong;
 import org.apache.kafka.common.Uuid;
 
 /**
- * A committed offset of one group and partition.
+ * The committed offset of a group for one partition.
  *
- * @param offset next offset the group will read
- * @param leaderEpoch of the last record read, or -1 when the client does not say
- * @param metadata the client's own text, never null
- * @param commitTimestampMs wall clock when it was committed
- * @param expireTimestampMs when it expires by the wish of an old client (OffsetCommit 2 to 4);
- *     empty for the cluster's retention
- * @param topicId the topic it was committed for, or {@link Uuid#ZERO_UUID} when not known
+ * @param offset the next offset that the group will read
+ * @param leaderEpoch the leader epoch of the last consumed record, or -1 if the client did not
+ *     provide it
+ * @param metadata the client's metadata string, never null
+ * @param commitTimestampMs the wall-clock time of the commit
+ * @param expireTimestampMs the expiration time that an old client requested (OffsetCommit versions
+ *     2 to 4), or empty if the cluster's retention applies
+ * @param topicId the ID of the topic, or {@link Uuid#ZERO_UUID} if it is unknown
  */
 public record CommittedOffset(
     long offset,

@@ -1,24 +1,24 @@
 package io.milena.group;
 
 /**
- * What an operator may set of the group coordinator, under Kafka's names.
+ * The configuration of the group coordinator. The settings have Kafka's names.
  *
  * @param initialRebalanceDelayMs {@code group.initial.rebalance.delay.ms}: how long an empty group
- *     waits for more members before its first generation
+ *     waits for more members before its first rebalance completes
  * @param minSessionTimeoutMs {@code group.min.session.timeout.ms}, inclusive
  * @param maxSessionTimeoutMs {@code group.max.session.timeout.ms}, inclusive
- * @param maxSize {@code group.max.size}: most members of one group
- * @param newMemberJoinTimeoutMs how long a member without a member id of its own may wait in a
- *     JoinGroup before it is taken for gone
- * @param offsetMetadataMaxLength {@code offset.metadata.max.bytes}: longest text kept with an
- *     offset, in characters in spite of the name, as in Kafka
+ * @param maxSize {@code group.max.size}: the maximum number of members in a group
+ * @param newMemberJoinTimeoutMs how long the JoinGroup request of a new member may be pending
+ *     before the member is removed
+ * @param offsetMetadataMaxLength {@code offset.metadata.max.bytes}: the maximum length of an
+ *     offset's metadata. As in Kafka, it is counted in characters despite the name.
  * @param offsetsRetentionMs {@code offsets.retention.minutes}, in milliseconds
  * @param offsetsRetentionCheckIntervalMs {@code offsets.retention.check.interval.ms}
  * @param offsetsCommitTimeoutMs {@code offsets.commit.timeout.ms}: how long a write may wait for
  *     the in-sync replicas
  * @param offsetsTopicPartitions {@code offsets.topic.num.partitions}
- * @param offsetsTopicReplicationFactor {@code offsets.topic.replication.factor}, lowered to the
- *     number of nodes there are
+ * @param offsetsTopicReplicationFactor {@code offsets.topic.replication.factor}, which is capped at
+ *     the number of nodes
  * @param offsetsTopicSegmentBytes {@code offsets.topic.segment.bytes}
  */
 public record GroupConfig(

@@ -10,7 +10,7 @@ import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.internals.Topic;
 import org.jspecify.annotations.Nullable;
 
-/** Consumer groups, kept in {@code __consumer_offsets}. */
+/** The coordinator type for consumer groups, which are stored in {@code __consumer_offsets}. */
 public record GroupKind(GroupConfig config) implements CoordinatorKind {
 
   @Override

@@ -4,16 +4,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A generation of a group as it is stored: what a coordinator needs to go on where another one
- * stopped.
+ * The stored form of a group's generation. It contains everything that a new coordinator needs to
+ * take over the group.
  *
- * @param protocolType {@code consumer}, {@code connect}, ... or empty for a group without members
- *     so far
- * @param generation version of the membership, from 0
- * @param protocol the assignor the members agreed on, null while there are none
- * @param leader member id of the leader, null while there is none
- * @param stateTimestampMs wall clock of the last change of state, -1 when not known
- * @param members in the order they joined
+ * @param protocolType the protocol type, such as {@code consumer} or {@code connect}, or empty if
+ *     the group has never had members
+ * @param generation the generation ID, starting at 0
+ * @param protocol the assignor that the members selected, or null if there are no members
+ * @param leader the member ID of the group leader, or null if there is none
+ * @param stateTimestampMs the wall-clock time of the last state change, or -1 if it is unknown
+ * @param members the members in the order in which they joined
  */
 public record GroupMetadata(
     String protocolType,
@@ -30,10 +30,10 @@ public record GroupMetadata(
   /**
    * A member of a stored generation.
    *
-   * @param subscription its metadata for the chosen protocol; not to be changed
-   * @param assignment what the leader gave it; not to be changed
+   * @param subscription the member's metadata for the selected protocol, which must not be modified
+   * @param assignment the member's assignment from the group leader, which must not be modified
    */
-  @SuppressWarnings("ArrayRecordComponent") // bytes of a client, passed on and never compared
+  @SuppressWarnings("ArrayRecordComponent") // opaque client bytes, never compared
   public record StoredMember(
       String memberId,
       @Nullable String groupInstanceId,

@@ -3,10 +3,10 @@ package io.milena.group;
 import io.milena.coordinator.CoordinatorRecord;
 import org.apache.kafka.common.TopicPartition;
 
-/** A record of {@code __consumer_offsets}: the only thing that changes what a group remembers. */
+/** A record in {@code __consumer_offsets}. A group's durable state changes only through records. */
 public sealed interface GroupRecord extends CoordinatorRecord {
 
-  /** The group the record is about. */
+  /** Returns the ID of the group that the record belongs to. */
   String groupId();
 
   @Override
@@ -21,22 +21,26 @@ public sealed interface GroupRecord extends CoordinatorRecord {
   /** A committed offset expired or was deleted (a tombstone). */
   record OffsetForgotten(String groupId, TopicPartition partition) implements GroupRecord {}
 
-  /** A group has a new generation, or a static member of it came back under a new member id. */
+  /** A group has a new generation, or one of its static members rejoined with a new member ID. */
   record GenerationStored(String groupId, GroupMetadata metadata) implements GroupRecord {}
 
   /** A group was deleted (a tombstone). */
   record GroupForgotten(String groupId) implements GroupRecord {}
 
   /**
-   * A record of a type or version this coordinator does not know: left alone, as Kafka does.
+   * A record whose type or version this coordinator does not know. It is ignored, as in Kafka.
    *
-   * @param keyVersion type of the record
-   * @param valueVersion version of its value, -1 for a tombstone
+   * @param keyVersion the record type
+   * @param valueVersion the version of the value, or -1 for a tombstone
    */
   record Unknown(String groupId, short keyVersion, short valueVersion) implements GroupRecord {
     @Override
     public String unknown() {
-      return "a record of type " + keyVersion + " in version " + valueVersion;
+      return "a record of unknown type or version (type "
+          + keyVersion
+          + ", version "
+          + valueVersion
+          + ")";
     }
   }
 }

@@ -13,8 +13,8 @@ import org.apache.kafka.common.protocol.Readable;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Kafka's formats of the records of {@code __consumer_offsets}. Written are the versions that Kafka
- * 4.4 writes; read is every version there has been.
+ * Serializes the records of {@code __consumer_offsets} in Kafka's formats. It writes the same
+ * versions as Kafka 4.4 and reads all earlier versions too.
  *
  * <pre>
  * key    int16 type: 0 and 1 offset commit, 2 group metadata
@@ -39,12 +39,15 @@ public final class GroupRecordCodec {
   private static final short OFFSET_KEY = 1;
   private static final short GROUP_KEY = 2;
 
-  /** Kept for offsets that a client gave an expiry of their own: no later version has a field. */
+  /**
+   * The version used for offsets with a client-specified expiration time, because later versions
+   * have no such field.
+   */
   private static final short OFFSET_VALUE_WITH_EXPIRY = 1;
 
   private static final short OFFSET_VALUE = 4;
 
-  /** Kafka 4.4 reads version 4 and still writes 3. */
+  /** Kafka 4.4 reads version 4 but still writes version 3. */
   private static final short GROUP_VALUE_WRITTEN = 3;
 
   private static final short GROUP_VALUE_NEWEST = 4;
@@ -53,7 +56,7 @@ public final class GroupRecordCodec {
 
   private GroupRecordCodec() {}
 
-  /** The key of a record in the newest version. */
+  /** Serializes the key of a record in the latest version. */
   public static ByteBuffer encodeKey(GroupRecord record) {
     RecordWriter out = new RecordWriter();
     switch (record) {
@@ -68,7 +71,10 @@ public final class GroupRecordCodec {
     return out.toBuffer();
   }
 
-  /** The value of a record in the version Kafka 4.4 writes; null for a tombstone. */
+  /**
+   * Serializes the value of a record in the version that Kafka 4.4 writes, or returns null for a
+   * tombstone.
+   */
   public static @Nullable ByteBuffer encodeValue(GroupRecord record) {
     return switch (record) {
       case GroupRecord.OffsetStored stored -> offsetValue(stored.offset());
@@ -81,10 +87,10 @@ public final class GroupRecordCodec {
   }
 
   /**
-   * Reads a record.
+   * Deserializes a record.
    *
-   * @param value null for a tombstone
-   * @throws RuntimeException when the bytes are not what their version says
+   * @param value the value, or null for a tombstone
+   * @throws RuntimeException if the bytes do not match the format of their version
    */
   public static GroupRecord decode(ByteBuffer key, @Nullable ByteBuffer value) {
     Readable keyIn = new ByteBufferAccessor(key.duplicate());
@@ -213,7 +219,7 @@ public final class GroupRecordCodec {
     long stateTimestampMs = version >= 2 ? in.readLong() : -1;
     int count = flexible ? in.readUnsignedVarint() - 1 : in.readInt();
     if (count > in.remaining()) {
-      throw new IllegalArgumentException("group metadata claims " + count + " members");
+      throw new IllegalArgumentException("invalid member count in group metadata: " + count);
     }
     List<StoredMember> members = new ArrayList<>(Math.max(0, count));
     for (int i = 0; i < count; i++) {

@@ -23,13 +23,13 @@ import org.apache.kafka.common.protocol.Message;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Something a client asks of one group, in Kafka's own message classes.
+ * A client's request for one group, expressed in Kafka's message classes.
  *
- * @param <R> the response, or the part of it that is about this group
+ * @param <R> the type of the response, or of the part of the response that concerns this group
  */
 public sealed interface GroupRequest<R extends Message> extends CoordinatorRequest<R> {
 
-  /** The group that is asked. */
+  /** Returns the ID of the target group. */
   String groupId();
 
   @Override
@@ -38,10 +38,13 @@ public sealed interface GroupRequest<R extends Message> extends CoordinatorReque
   }
 
   /**
-   * @param version of the request: from 4 a new member is sent away with its id first, from 9 it
-   *     can be told to skip its assignment (KIP-394, KIP-814)
-   * @param clientHost address of the client, as {@code /127.0.0.1}
-   * @param memberIdIfNew id for the member, should it have none: unique for ever
+   * A JoinGroup request.
+   *
+   * @param version the request version. From version 4, a new member first receives its ID with
+   *     MEMBER_ID_REQUIRED and must then rejoin (KIP-394). From version 9, the leader can be
+   *     instructed to skip the assignment (KIP-814).
+   * @param clientHost the client's address, in the form {@code /127.0.0.1}
+   * @param memberIdIfNew the globally unique ID to assign if the member does not have one yet
    */
   record Join(
       JoinGroupRequestData data,
@@ -80,7 +83,7 @@ public sealed interface GroupRequest<R extends Message> extends CoordinatorReque
       return version >= FIRST_VERSION_WITH_SKIPPED_ASSIGNMENT;
     }
 
-    /** Version 0 has one timeout for both purposes. */
+    /** Returns the rebalance timeout. Version 0 uses the session timeout for this purpose too. */
     int rebalanceTimeoutMs() {
       return version == 0 || data.rebalanceTimeoutMs() < 0
           ? data.sessionTimeoutMs()
@@ -88,7 +91,10 @@ public sealed interface GroupRequest<R extends Message> extends CoordinatorReque
     }
   }
 
-  /** A member has its part of the generation to come; the leader brings everyone's. */
+  /**
+   * A SyncGroup request, with which a member fetches its assignment. The leader's request contains
+   * the assignments of all members.
+   */
   record Sync(SyncGroupRequestData data) implements GroupRequest<SyncGroupResponseData> {
     @Override
     public String groupId() {
@@ -97,14 +103,14 @@ public sealed interface GroupRequest<R extends Message> extends CoordinatorReque
 
     @Override
     public SyncGroupResponseData refusal(Errors error) {
-      // While a coordinator loads, the rebalance this request belongs to is lost: start it over.
+      // If the coordinator is loading, this request's rebalance is lost and must be restarted.
       Errors told =
           error == Errors.COORDINATOR_LOAD_IN_PROGRESS ? Errors.REBALANCE_IN_PROGRESS : error;
       return new SyncGroupResponseData().setErrorCode(told.code());
     }
   }
 
-  /** A member is alive. */
+  /** A Heartbeat request, which keeps a member's session alive. */
   record Heartbeat(HeartbeatRequestData data) implements GroupRequest<HeartbeatResponseData> {
     @Override
     public String groupId() {
@@ -113,16 +119,16 @@ public sealed interface GroupRequest<R extends Message> extends CoordinatorReque
 
     @Override
     public HeartbeatResponseData refusal(Errors error) {
-      // Clients do not expect to hear that a coordinator loads: they would give up.
+      // Clients do not expect COORDINATOR_LOAD_IN_PROGRESS here and would treat it as fatal.
       Errors told = error == Errors.COORDINATOR_LOAD_IN_PROGRESS ? Errors.NONE : error;
       return new HeartbeatResponseData().setErrorCode(told.code());
     }
   }
 
   /**
-   * Members leave, or are removed by an administrator.
+   * A LeaveGroup request, sent by a member that leaves or by an administrator who removes members.
    *
-   * @param data with the list of members filled in, whatever the version
+   * @param data the request, with the member list populated regardless of the version
    */
   record Leave(LeaveGroupRequestData data) implements GroupRequest<LeaveGroupResponseData> {
     @Override
@@ -137,11 +143,11 @@ public sealed interface GroupRequest<R extends Message> extends CoordinatorReque
   }
 
   /**
-   * Offsets to commit.
+   * An OffsetCommit or TxnOffsetCommit request.
    *
-   * @param data with name and, as far as known, id of each topic filled in
-   * @param version of the request
-   * @param producer within whose transaction they are committed (TxnOffsetCommit), if in one
+   * @param data the request, with the name and, if known, the ID of each topic populated
+   * @param version the request version
+   * @param producer the transactional producer for TxnOffsetCommit, and otherwise null
    */
   record CommitOffsets(
       OffsetCommitRequestData data, short version, Effects.@Nullable Producer producer)
@@ -168,10 +174,11 @@ public sealed interface GroupRequest<R extends Message> extends CoordinatorReque
   }
 
   /**
-   * Reads committed offsets.
+   * An OffsetFetch request for one group.
    *
-   * @param data the group's part of the request, topics by name; null topics for all there are
-   * @param requireStable whether an offset that a transaction is about to change is withheld
+   * @param data the group's part of the request, with topics identified by name. Null topics select
+   *     all offsets.
+   * @param requireStable whether to withhold an offset that an open transaction may change
    */
   record FetchOffsets(OffsetFetchRequestGroup data, boolean requireStable)
       implements GroupRequest<OffsetFetchResponseGroup> {
@@ -186,7 +193,7 @@ public sealed interface GroupRequest<R extends Message> extends CoordinatorReque
     }
   }
 
-  /** Deletes committed offsets of single partitions. */
+  /** An OffsetDelete request, which deletes the committed offsets of individual partitions. */
   record DeleteOffsets(OffsetDeleteRequestData data)
       implements GroupRequest<OffsetDeleteResponseData> {
     @Override
@@ -201,9 +208,9 @@ public sealed interface GroupRequest<R extends Message> extends CoordinatorReque
   }
 
   /**
-   * Shows state and members.
+   * A DescribeGroups request for one group.
    *
-   * @param version from 6 a group that is not there is an error
+   * @param version the request version. From version 6, an unknown group is an error.
    */
   record Describe(String groupId, short version) implements GroupRequest<DescribedGroup> {
     private static final short FIRST_VERSION_WITH_NOT_FOUND = 6;
@@ -224,7 +231,7 @@ public sealed interface GroupRequest<R extends Message> extends CoordinatorReque
     }
   }
 
-  /** Deletes a group that has no members, with its offsets. */
+  /** A DeleteGroups request for one group. It deletes an empty group and its offsets. */
   record Delete(String groupId) implements GroupRequest<DeletableGroupResult> {
     @Override
     public DeletableGroupResult refusal(Errors error) {

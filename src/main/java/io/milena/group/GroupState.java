@@ -1,16 +1,16 @@
 package io.milena.group;
 
-/** Where a classic group is in its rebalance. The names are what clients see. */
+/** The state of a classic group. The protocol names are visible to clients. */
 public enum GroupState {
-  /** No members; it may have committed offsets. */
+  /** The group has no members, but may have committed offsets. */
   EMPTY("Empty"),
-  /** Waits for members to join the next generation. */
+  /** The group is waiting for members to join the next generation. */
   PREPARING_REBALANCE("PreparingRebalance"),
-  /** The generation has begun; waits for the leader's assignment. */
+  /** The new generation has started, and the group is waiting for the leader's assignment. */
   COMPLETING_REBALANCE("CompletingRebalance"),
-  /** Every member can have its assignment. */
+  /** The assignment is stored, and every member can fetch its part. */
   STABLE("Stable"),
-  /** Being deleted, or its partition moved away. */
+  /** The group is being deleted, or its partition has moved to another node. */
   DEAD("Dead");
 
   private final String protocolName;
@@ -19,7 +19,7 @@ public enum GroupState {
     this.protocolName = protocolName;
   }
 
-  /** As ListGroups and DescribeGroups say it. */
+  /** Returns the name that ListGroups and DescribeGroups report. */
   public String protocolName() {
     return protocolName;
   }

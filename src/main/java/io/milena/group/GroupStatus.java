@@ -11,13 +11,14 @@ import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A group as its coordinator last published it: who reads this wakes no actor. Times are
- * milliseconds since 1970.
+ * The status of a group as last published by its coordinator. Reading it does not wake any actor.
+ * Times are in milliseconds since the Unix epoch.
  *
- * @param protocolType "consumer", "connect" and so on; empty where it only keeps offsets
- * @param sinceMs when it came into its state; -1 if it never had members
- * @param rebalances the last {@value #REBALANCES_KEPT} under this coordinator, the newest first
- * @param offsets by topic and partition
+ * @param protocolType the protocol type, such as "consumer" or "connect", or empty if the group
+ *     only stores offsets
+ * @param sinceMs the time of the last state change, or -1 if the group has never had members
+ * @param rebalances the last {@value #REBALANCES_KEPT} rebalances on this coordinator, newest first
+ * @param offsets the committed offsets by topic and partition
  */
 public record GroupStatus(
     String groupId,
@@ -31,27 +32,29 @@ public record GroupStatus(
   public static final int REBALANCES_KEPT = 5;
 
   /**
-   * @param isAwaited whether the rebalance that is under way waits for this member
-   * @param assignment as the group's leader wrote it; not to be changed
+   * The status of a member.
+   *
+   * @param isAwaited whether the rebalance in progress is waiting for this member
+   * @param assignment the assignment as serialized by the group leader, which must not be modified
    */
-  @SuppressWarnings("ArrayRecordComponent") // bytes of a client; never compared
+  @SuppressWarnings("ArrayRecordComponent") // opaque client bytes, never compared
   public record MemberStatus(
       String memberId, String clientId, String clientHost, boolean isAwaited, byte[] assignment) {
 
-    /** For people. */
+    /** Returns a human-readable name. */
     public String name() {
       return Member.name(clientId, clientHost);
     }
   }
 
   /**
-   * Why a rebalance began.
+   * The reason why a rebalance started.
    *
-   * @param what such as "billing-1 at 10.0.0.7 joined"
+   * @param what a description such as "billing-1 at 10.0.0.7 joined"
    */
   public record Cause(long atMs, String what) {}
 
-  /** The group's line of ListGroups. */
+  /** Returns the group's entry in a ListGroups response. */
   public ListedGroup listed() {
     return new ListedGroup()
         .setGroupId(groupId)
@@ -66,7 +69,10 @@ public record GroupStatus(
     return ofTopic == null ? null : ofTopic.get(partition.partition());
   }
 
-  /** Who reads which partition; nothing of a group that is not one of consumers. */
+  /**
+   * Returns the member that each partition is assigned to. The result is empty unless this is a
+   * consumer group.
+   */
   public Map<TopicPartition, MemberStatus> readers() {
     Map<TopicPartition, MemberStatus> readers = new HashMap<>();
     if (protocolType.equals(Membership.CONSUMER_PROTOCOL_TYPE)) {
@@ -83,11 +89,11 @@ public record GroupStatus(
           : ConsumerProtocol.deserializeAssignment(ByteBuffer.wrap(member.assignment()))
               .partitions();
     } catch (RuntimeException _) {
-      return List.of(); // The coordinator passes on whatever bytes a leader sends.
+      return List.of(); // The coordinator does not validate the bytes that the leader sends.
     }
   }
 
-  /** The same, with the offsets of some topics only. */
+  /** Returns this status with only the offsets of the matching topics. */
   public GroupStatus within(Predicate<String> topics) {
     if (offsets.keySet().stream().allMatch(topics)) {
       return this;

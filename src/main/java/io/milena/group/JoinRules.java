@@ -13,7 +13,10 @@ import org.apache.kafka.common.message.JoinGroupRequestData.JoinGroupRequestProt
 import org.apache.kafka.common.message.JoinGroupResponseData;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Who may join, under which id, and whether that means a rebalance (KIP-62, 345, 394, 814). */
+/**
+ * Handles JoinGroup requests. It decides whether a member may join, which ID it gets, and whether a
+ * rebalance starts (KIP-62, KIP-345, KIP-394, KIP-814).
+ */
 final class JoinRules {
 
   private final GroupConfig config;
@@ -59,7 +62,11 @@ final class JoinRules {
     }
     if (member != null || pendingWent) {
       rebalance.afterRemoval(
-          member == null ? null : member.name() + " was beyond group.max.size", now, out);
+          member == null
+              ? null
+              : member.name() + " was removed because the group reached group.max.size",
+          now,
+          out);
     }
   }
 
@@ -130,16 +137,17 @@ final class JoinRules {
     boolean answerAtOnce =
         switch (rebalance.state()) {
           case PREPARING_REBALANCE, EMPTY, DEAD -> false;
-          // The answer to its earlier request was lost: give it again.
+          // The response to the member's earlier request was lost, so send it again.
           case COMPLETING_REBALANCE -> unchanged;
-          // A leader that joins asks for a rebalance: subscriptions or partitions have changed.
+          // A leader rejoins to trigger a rebalance, because subscriptions or partitions have
+          // changed.
           case STABLE -> unchanged && !members.isLeader(memberId);
         };
     if (answerAtOnce) {
       out.reply(requestId, rebalance.generationAsSeenBy(member));
       return;
     }
-    // An older request of the same member, from a connection that its client gave up.
+    // Fail any older request from this member; its client has abandoned that connection.
     rebalance.answerJoin(
         member, Rebalance.error(Errors.REBALANCE_IN_PROGRESS, member.memberId), out);
     members.update(
@@ -161,7 +169,7 @@ final class JoinRules {
     String formerLeader = members.leaderId() == null ? "" : members.leaderId();
     rebalance.answerJoin(former, Rebalance.error(Errors.FENCED_INSTANCE_ID, former.memberId), out);
     rebalance.answerSync(former, Rebalance.syncError(Errors.FENCED_INSTANCE_ID), out);
-    rebalance.syncArrived(former.memberId); // Nobody will send it.
+    rebalance.syncArrived(former.memberId); // The replaced member will never sync.
     Member current =
         new Member(
             request.memberIdIfNew(),
@@ -180,15 +188,16 @@ final class JoinRules {
         if (members.selectProtocol().equals(rebalance.protocol())) {
           keepAssignment(requestId, request, former, current, formerLeader, out);
         } else {
-          rebalance.prepare(current.name() + " came back with other assignors", now, out);
+          rebalance.prepare(current.name() + " rejoined with different assignors", now, out);
         }
       }
-      // The leader may be assigning to the former id at this moment.
+      // The leader may be computing an assignment for the old member ID right now.
       case COMPLETING_REBALANCE ->
-          rebalance.prepare(current.name() + " came back during a rebalance", now, out);
+          rebalance.prepare(current.name() + " rejoined during a rebalance", now, out);
       case PREPARING_REBALANCE -> rebalance.maybeComplete(now, out);
       case EMPTY, DEAD ->
-          throw new IllegalStateException("a group without members has " + former.memberId);
+          throw new IllegalStateException(
+              "an empty or dead group has the member " + former.memberId);
     }
   }
 
@@ -215,7 +224,10 @@ final class JoinRules {
             requestId));
   }
 
-  /** The write of a returned static member is done, or failed and is undone. */
+  /**
+   * Completes the join of a returning static member after the write, or rolls it back if the write
+   * failed.
+   */
   void staticMemberReturned(
       PendingAppend.StaticMemberReturned append, Errors error, Moment now, Effects out) {
     Member current = append.current();
@@ -225,7 +237,7 @@ final class JoinRules {
             || members.find(current.memberId) != current
             || current.joinRequestId != append.requestId();
     if (overtaken) {
-      return; // A rebalance or a newer incarnation answered it, or will.
+      return; // A rebalance or a newer incarnation has completed the request, or will.
     }
     if (error != Errors.NONE) {
       rebalance.answerJoin(
@@ -240,8 +252,8 @@ final class JoinRules {
     if (append.request().supportsSkippingAssignment()) {
       response.setSkipAssignment(members.isLeader(current.memberId));
     } else {
-      // An older client must not take itself for the leader: it would compute an assignment that
-      // nobody waits for. The former leader's id keeps it a follower.
+      // An older client must not consider itself the leader, or it would compute an assignment that
+      // is never used. Returning the previous leader's ID makes it act as a follower.
       response.setLeader(append.formerLeader()).setMembers(List.of());
     }
     rebalance.answerJoin(current, response, out);

@@ -6,15 +6,18 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A member of a group while the group is being coordinated here. */
+/** The in-memory state of a group member on the current coordinator. */
 final class Member {
 
-  /** In place of a deadline: the member cannot expire now. */
+  /** The deadline of something that cannot currently expire. */
   static final long NEVER = Long.MAX_VALUE;
 
   static final byte[] NO_BYTES = {};
 
-  /** Of what clients say of themselves, so many characters are kept for people (KIP-800). */
+  /**
+   * The maximum number of characters of a client ID or reason that is retained for display
+   * (KIP-800).
+   */
   private static final int SAID_MAX = 255;
 
   final String memberId;
@@ -26,24 +29,27 @@ final class Member {
   List<Protocol> protocols;
   byte[] assignment = NO_BYTES;
 
-  /** The JoinGroup this member is parked in, or {@link Effects#NOBODY}. */
+  /** The ID of this member's pending JoinGroup request, or {@link Effects#NOBODY}. */
   long joinRequestId = Effects.NOBODY;
 
-  /** The SyncGroup this member is parked in, or {@link Effects#NOBODY}. */
+  /** The ID of this member's pending SyncGroup request, or {@link Effects#NOBODY}. */
   long syncRequestId = Effects.NOBODY;
 
-  /** True until its first generation begins: it cannot send heartbeats before it knows its id. */
+  /**
+   * True until the member's first generation starts. A member cannot send heartbeats before it
+   * knows its ID.
+   */
   boolean isNew;
 
-  /** Monotonic time at which it is taken for gone unless heard of. */
+  /** The monotonic time at which the session expires unless it is renewed. */
   long sessionDeadlineMs = NEVER;
 
   /**
-   * What a member offers for one protocol.
+   * A protocol that the member supports.
    *
-   * @param metadata the client's subscription; not to be changed
+   * @param metadata the client's subscription, which must not be modified
    */
-  @SuppressWarnings("ArrayRecordComponent") // bytes of a client; compared by sameAs only
+  @SuppressWarnings("ArrayRecordComponent") // opaque client bytes, compared only by sameAs
   record Protocol(String name, byte[] metadata) {
     boolean sameAs(Protocol other) {
       return name.equals(other.name) && Arrays.equals(metadata, other.metadata);
@@ -93,7 +99,7 @@ final class Member {
         storedAssignment);
   }
 
-  /** For people. */
+  /** Returns a human-readable name. */
   String name() {
     return name(clientId, clientHost);
   }
@@ -102,7 +108,10 @@ final class Member {
     return cut(clientId) + " at " + clientHost.substring(clientHost.indexOf('/') + 1);
   }
 
-  /** What it did, for people, with the reason that it gave, if any. */
+  /**
+   * Returns a human-readable description of this member's action, including the client's reason if
+   * it gave one.
+   */
   String did(String what, @Nullable String reason) {
     return name()
         + " "
@@ -126,7 +135,10 @@ final class Member {
     return syncRequestId != Effects.NOBODY;
   }
 
-  /** A parked request is a sign of life, but for a new member's: its client may be long gone. */
+  /**
+   * Returns whether the session has expired. A pending request keeps a member alive, except for a
+   * new member, whose client may have disconnected long ago.
+   */
   boolean isExpired(long nowMs) {
     return nowMs >= sessionDeadlineMs && (isNew || !(isAwaitingJoin() || isAwaitingSync()));
   }
@@ -156,7 +168,7 @@ final class Member {
     return NO_BYTES;
   }
 
-  /** The first of the candidates in this member's own order of preference. */
+  /** Returns the candidate that this member prefers most, or null if it supports none. */
   @Nullable String vote(java.util.Set<String> candidates) {
     for (Protocol offered : protocols) {
       if (candidates.contains(offered.name())) {

@@ -17,7 +17,7 @@ import org.apache.kafka.common.message.SyncGroupRequestData.SyncGroupRequestAssi
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** What a member may do once it has joined: sync, send heartbeats, leave. */
+/** Handles the SyncGroup, Heartbeat and LeaveGroup requests of members that have joined. */
 final class MemberRules {
 
   private final Membership members;
@@ -42,7 +42,7 @@ final class MemberRules {
       case PREPARING_REBALANCE ->
           out.reply(requestId, request.refusal(Errors.REBALANCE_IN_PROGRESS));
       case COMPLETING_REBALANCE -> {
-        // An older request of the same member, from a connection that its client gave up.
+        // Fail any older request from this member; its client has abandoned that connection.
         rebalance.answerSync(member, Rebalance.syncError(Errors.REBALANCE_IN_PROGRESS), out);
         member.syncRequestId = requestId;
         rebalance.syncArrived(member.memberId);
@@ -90,7 +90,10 @@ final class MemberRules {
             List.of(rebalance.snapshot(assignments)), rebalance.generation(), assignments));
   }
 
-  /** The write of an assignment is done or failed; another rebalance may have overtaken it. */
+  /**
+   * Handles the outcome of writing an assignment. It is ignored if another rebalance has started in
+   * the meantime.
+   */
   void assignmentStored(PendingAppend.Assignment append, Errors error, Moment now, Effects out) {
     if (rebalance.state() != GroupState.COMPLETING_REBALANCE
         || rebalance.generation() != append.generation()) {
@@ -104,7 +107,10 @@ final class MemberRules {
     }
   }
 
-  /** The most frequent request by far: a lookup and a store. */
+  /**
+   * Handles a heartbeat. This is by far the most frequent request, so it only looks up the member
+   * and updates its deadline.
+   */
   Errors heartbeat(Heartbeat request, Moment now) {
     if (rebalance.state() == GroupState.DEAD) {
       return Errors.COORDINATOR_NOT_AVAILABLE;
@@ -123,7 +129,7 @@ final class MemberRules {
         rebalance.keepAlive(member, now);
         yield Errors.REBALANCE_IN_PROGRESS;
       }
-      // Clients begin to send heartbeats as soon as they have joined.
+      // Clients start sending heartbeats as soon as they have joined.
       case COMPLETING_REBALANCE, STABLE -> {
         rebalance.keepAlive(member, now);
         yield Errors.NONE;
@@ -165,7 +171,10 @@ final class MemberRules {
     }
   }
 
-  /** An administrator removes a static member by its instance id alone (KIP-345). */
+  /**
+   * Validates a member that is leaving. An administrator can remove a static member by its instance
+   * ID alone (KIP-345).
+   */
   private Errors validateLeave(MemberIdentity identity) {
     if (identity.memberId().isEmpty()) {
       return find(identity) == null ? Errors.UNKNOWN_MEMBER_ID : Errors.NONE;

@@ -16,8 +16,9 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who belongs to a group: members, the ids given out to members still to join, the leader, and
- * which protocols all of them offer. Knows nothing of states and timers.
+ * The membership of a group: its members, the IDs issued to members that have yet to join, the
+ * leader, and the protocols that the members support. This class is independent of group states and
+ * timers.
  */
 final class Membership {
 
@@ -27,7 +28,7 @@ final class Membership {
   private final Map<String, Member> members = new LinkedHashMap<>();
   private final Map<String, String> memberIdByInstanceId = new HashMap<>();
 
-  /** Ids handed out with MEMBER_ID_REQUIRED, with the monotonic time until which they are good. */
+  /** The IDs issued with MEMBER_ID_REQUIRED, each with the monotonic time at which it expires. */
   private final Map<String, Long> pendingDeadlineMs = new LinkedHashMap<>();
 
   private final Map<String, Integer> offeredBy = new HashMap<>();
@@ -73,13 +74,13 @@ final class Membership {
     return CONSUMER_PROTOCOL_TYPE.equals(protocolType);
   }
 
-  /** Takes over what a stored generation says; for a group just loaded. */
+  /** Restores the protocol type and leader from a stored generation after the group is loaded. */
   void restore(@Nullable String storedProtocolType, @Nullable String storedLeaderId) {
     protocolType = storedProtocolType;
     leaderId = storedLeaderId;
   }
 
-  /** Adds a member that is not there yet; the first one leads. */
+  /** Adds a new member. The first member becomes the leader. */
   void add(Member member, String memberProtocolType) {
     if (members.isEmpty()) {
       protocolType = memberProtocolType;
@@ -88,7 +89,7 @@ final class Membership {
       leaderId = member.memberId;
     }
     if (members.put(member.memberId, member) != null) {
-      throw new IllegalStateException("member " + member.memberId + " is in the group already");
+      throw new IllegalStateException("member " + member.memberId + " is already in the group");
     }
     if (member.groupInstanceId != null) {
       memberIdByInstanceId.put(member.groupInstanceId, member.memberId);
@@ -97,7 +98,7 @@ final class Membership {
     pendingDeadlineMs.remove(member.memberId);
   }
 
-  /** Removes a member; the one that has been there longest leads if it led. */
+  /** Removes a member. If it was the leader, the oldest remaining member becomes the leader. */
   void remove(Member member) {
     if (members.remove(member.memberId) == null) {
       return;
@@ -111,7 +112,7 @@ final class Membership {
     }
   }
 
-  /** Puts a static member in the place of its former self, leadership included. */
+  /** Replaces a static member with its new incarnation, which inherits the leadership. */
   void replace(Member old, Member replacement) {
     boolean led = isLeader(old.memberId);
     members.remove(old.memberId);
@@ -126,7 +127,7 @@ final class Membership {
     }
   }
 
-  /** Changes what a member offers and waits for. */
+  /** Updates a member's protocols, timeouts and pending JoinGroup request. */
   void update(
       Member member,
       List<Member.Protocol> protocols,
@@ -141,7 +142,10 @@ final class Membership {
     count(member, 1);
   }
 
-  /** Takes a member's parked JoinGroup out of it, to be answered; NOBODY if it has none. */
+  /**
+   * Clears a member's pending JoinGroup request and returns its ID, or {@link Effects#NOBODY} if
+   * there is none.
+   */
   long takeJoinRequest(Member member) {
     long requestId = member.joinRequestId;
     if (requestId != Effects.NOBODY && members.get(member.memberId) == member) {
@@ -151,7 +155,7 @@ final class Membership {
     return requestId;
   }
 
-  /** Grows whenever a member comes, goes or joins again. */
+  /** Returns a counter that increases whenever a member joins, leaves or rejoins. */
   long changes() {
     return changes;
   }
@@ -178,7 +182,10 @@ final class Membership {
     return pendingDeadlineMs;
   }
 
-  /** Whether a member may join with these protocols: type equal, and one that all members offer. */
+  /**
+   * Returns whether a member may join with these protocols. The protocol type must match the
+   * group's, and all members must support at least one of the protocols.
+   */
   boolean supports(@Nullable String type, List<Member.Protocol> protocols) {
     if (type == null || type.isEmpty() || protocols.isEmpty()) {
       return false;
@@ -189,7 +196,7 @@ final class Membership {
                 .anyMatch(offered -> offeredBy.getOrDefault(offered.name(), 0) == members.size()));
   }
 
-  /** The protocol with the most votes among those that every member offers. */
+  /** Returns the protocol with the most votes among those that every member supports. */
   String selectProtocol() {
     Set<String> candidates = new HashSet<>();
     offeredBy.forEach((name, count) -> {
@@ -201,7 +208,8 @@ final class Membership {
     for (Member member : members.values()) {
       String vote = member.vote(candidates);
       if (vote == null) {
-        throw new IllegalStateException("member " + member.memberId + " offers no common protocol");
+        throw new IllegalStateException(
+            "member " + member.memberId + " supports no common protocol");
       }
       votes.merge(vote, 1, Integer::sum);
     }
@@ -217,9 +225,9 @@ final class Membership {
   }
 
   /**
-   * Makes sure that the leader is a member that has joined.
+   * Ensures that the leader is a member that has joined the current rebalance.
    *
-   * @return false when no member has
+   * @return false if no member has joined
    */
   boolean electJoinedLeader() {
     if (leaderId == null) {
@@ -238,7 +246,7 @@ final class Membership {
     return false;
   }
 
-  /** Longest time any member asks for to rejoin; 0 for no members. */
+  /** Returns the maximum rebalance timeout of all members, or 0 if there are none. */
   int rebalanceTimeoutMs() {
     int longest = 0;
     for (Member member : members.values()) {
@@ -247,7 +255,10 @@ final class Membership {
     return longest;
   }
 
-  /** NONE, UNKNOWN_MEMBER_ID, or FENCED_INSTANCE_ID for a static member replaced by another. */
+  /**
+   * Returns NONE for a valid member, FENCED_INSTANCE_ID for a static member that has been replaced,
+   * and otherwise UNKNOWN_MEMBER_ID.
+   */
   Errors validate(String memberId, @Nullable String groupInstanceId) {
     if (groupInstanceId != null) {
       String current = memberIdByInstanceId.get(groupInstanceId);
@@ -262,8 +273,8 @@ final class Membership {
   }
 
   /**
-   * The topics that members subscribe to with the chosen protocol; empty when this is no consumer
-   * group or a subscription cannot be read.
+   * Returns the topics that the members subscribe to under the selected protocol, or empty if this
+   * is not a consumer group or a subscription cannot be parsed.
    */
   Optional<Set<String>> subscribedTopics(@Nullable String protocol) {
     if (!isConsumerGroup()) {
@@ -289,12 +300,12 @@ final class Membership {
     }
   }
 
-  /** What must hold after every step; for tests. */
+  /** Checks the invariants that must hold after every step. For tests. */
   void checkInvariants() {
     long awaiting = members.values().stream().filter(Member::isAwaitingJoin).count();
     if (awaiting != awaitingJoinCount) {
       throw new IllegalStateException(
-          "counted " + awaitingJoinCount + " joins, there are " + awaiting);
+          "counted " + awaitingJoinCount + " pending joins, but there are " + awaiting);
     }
     if (!members.isEmpty() && (leaderId == null || !members.containsKey(leaderId))) {
       throw new IllegalStateException("leader " + leaderId + " is not a member");
@@ -302,12 +313,13 @@ final class Membership {
     memberIdByInstanceId.forEach((instanceId, memberId) -> {
       Member member = members.get(memberId);
       if (member == null || !instanceId.equals(member.groupInstanceId)) {
-        throw new IllegalStateException("instance " + instanceId + " names " + memberId);
+        throw new IllegalStateException(
+            "instance " + instanceId + " maps to the wrong member " + memberId);
       }
     });
     for (String pendingId : pendingDeadlineMs.keySet()) {
       if (members.containsKey(pendingId)) {
-        throw new IllegalStateException("member " + pendingId + " is pending too");
+        throw new IllegalStateException("member " + pendingId + " is also a pending member");
       }
     }
   }

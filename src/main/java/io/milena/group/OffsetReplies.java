@@ -18,7 +18,7 @@ import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchRespon
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** Builds the answers about offsets. */
+/** Builds OffsetCommit and OffsetFetch responses. */
 final class OffsetReplies {
 
   private static final long NO_OFFSET = -1;
@@ -26,7 +26,7 @@ final class OffsetReplies {
 
   private OffsetReplies() {}
 
-  /** The same error for every partition of a commit. */
+  /** Returns a response with the same error for every partition of the request. */
   static OffsetCommitResponseData refuseCommit(OffsetCommitRequestData data, Errors error) {
     OffsetCommitResponseData response = new OffsetCommitResponseData();
     for (OffsetCommitRequestTopic topic : data.topics()) {
@@ -46,9 +46,11 @@ final class OffsetReplies {
   }
 
   /**
-   * The offsets asked for, or all; a partition without one has offset -1.
+   * Returns the requested offsets, or all offsets if the request names no topics. A partition
+   * without a committed offset has offset -1.
    *
-   * @param requireStable whether one that an open transaction may change is refused (KIP-447)
+   * @param requireStable whether to return UNSTABLE_OFFSET_COMMIT for an offset that an open
+   *     transaction may change (KIP-447)
    */
   static OffsetFetchResponseGroup fetched(
       OffsetFetchRequestGroup request, OffsetTable offsets, boolean requireStable) {

@@ -24,7 +24,10 @@ import org.apache.kafka.common.message.OffsetDeleteResponseData.OffsetDeleteResp
 import org.apache.kafka.common.message.OffsetDeleteResponseData.OffsetDeleteResponseTopic;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Who may commit, read and delete offsets when, and when they expire (KIP-211, 496). */
+/**
+ * Validates and handles requests that commit, fetch and delete offsets, and determines when offsets
+ * expire (KIP-211, KIP-496).
+ */
 final class OffsetRules {
 
   private static final short FIRST_VERSION_WITH_NOT_FOUND = 9;
@@ -137,7 +140,8 @@ final class OffsetRules {
     }
     boolean transactional = request.producer() != null;
     if (generation < 0 && data.memberId().isEmpty() && data.groupInstanceId() == null) {
-      // Transactional clients of old say nothing of their membership: the transaction fences them.
+      // Older transactional clients send no membership information. They are fenced by their
+      // transaction instead.
       return transactional ? Errors.NONE : Errors.UNKNOWN_MEMBER_ID;
     }
     Errors error = members.validate(data.memberId(), data.groupInstanceId());
@@ -212,7 +216,10 @@ final class OffsetRules {
         .orElse(members.isConsumerGroup());
   }
 
-  /** Tombstones for everything that is, or is about to be, committed. */
+  /**
+   * Returns tombstones for all offsets that are committed, pending in a transaction or being
+   * written.
+   */
   List<GroupRecord> forgetAll() {
     Set<TopicPartition> partitions = appends.partitionsBeingStored();
     offsets.forEach((partition, _) -> partitions.add(partition));
@@ -224,7 +231,7 @@ final class OffsetRules {
     return records;
   }
 
-  /** Tombstones for the offsets of topics that were deleted. */
+  /** Returns tombstones for the offsets of deleted topics. */
   List<GroupRecord> forgetTopics(Set<String> topics) {
     List<GroupRecord> records = new ArrayList<>();
     for (GroupRecord record : forgetAll()) {
@@ -237,9 +244,10 @@ final class OffsetRules {
   }
 
   /**
-   * Tombstones for offsets whose time is over: a group without members keeps them for the retention
-   * since it became empty, a simple consumer since each commit, and a group with members since the
-   * commit for topics it is not subscribed to any more (KIP-211).
+   * Returns tombstones for expired offsets (KIP-211). For an empty group, the retention period
+   * starts when the group became empty. For a simple consumer, it starts at each commit. In a group
+   * with members, only the offsets of topics that are no longer subscribed expire, and their
+   * retention period starts at the commit.
    */
   List<GroupRecord> expired(long nowMs) {
     boolean empty = rebalance.state() == GroupState.EMPTY;

@@ -11,21 +11,24 @@ import org.pcollections.PMap;
 import org.pcollections.TreePMap;
 
 /**
- * The committed offsets of a group, and those that wait for the end of a transaction. Changed by
- * replayed records only. Of several offsets for a partition that count, the one that was written
- * last is the right one, whenever their transactions end.
+ * The committed offsets of a group, and the offsets that are pending in open transactions. It
+ * changes only by replaying records. If a partition has several committed offsets, the one written
+ * last wins, regardless of the order in which their transactions end.
  */
 final class OffsetTable {
 
-  /** An offset that counts once its producer's transaction is committed. */
+  /** An offset that takes effect when its producer's transaction commits. */
   private record Pending(long producerId, CommittedOffset offset) {}
 
-  /** Persistent, so that each commit can be published without a copy of all the others. */
+  /** A persistent map, so that each commit can be published without copying all other offsets. */
   private PMap<String, PMap<Integer, CommittedOffset>> offsets = TreePMap.empty();
 
   private long changes;
 
-  /** In the order in which they were written; no later word about the partition is known. */
+  /**
+   * The pending offsets of each partition in log order. A later commit or tombstone for the
+   * partition removes them.
+   */
   private final Map<TopicPartition, List<Pending>> pending = new HashMap<>(0);
 
   @Nullable CommittedOffset find(String topic, int partition) {
@@ -37,22 +40,25 @@ final class OffsetTable {
     return offsets.isEmpty() && pending.isEmpty();
   }
 
-  /** Whether a transaction that is open may change this partition's offset. */
+  /** Returns whether an open transaction may change this partition's offset. */
   boolean isPending(TopicPartition partition) {
     return pending.containsKey(partition);
   }
 
-  /** Partitions whose offset an open transaction may change; not to be changed. */
+  /**
+   * Returns a view of the partitions whose offset an open transaction may change. It must not be
+   * modified.
+   */
   Iterable<TopicPartition> pending() {
     return pending.keySet();
   }
 
-  /** Grows whenever {@link #all} becomes another. */
+  /** Returns a counter that increases whenever the result of {@link #all} changes. */
   long changes() {
     return changes;
   }
 
-  /** By topic, then partition; immutable. */
+  /** Returns an immutable map of the committed offsets by topic and partition. */
   Map<String, ? extends Map<Integer, CommittedOffset>> all() {
     return offsets;
   }
@@ -82,20 +88,22 @@ final class OffsetTable {
     changes++;
   }
 
-  /** An offset was written within a transaction. */
+  /** Adds an offset that was written in a transaction. */
   void await(TopicPartition partition, long producerId, CommittedOffset offset) {
     pending
         .computeIfAbsent(partition, _ -> new ArrayList<>(1))
         .add(new Pending(producerId, offset));
   }
 
-  /** Whether {@link #end} would change anything. */
+  /**
+   * Returns whether the producer has pending offsets, so that {@link #end} would have an effect.
+   */
   boolean awaits(long producerId) {
     return pending.values().stream()
         .anyMatch(each -> each.stream().anyMatch(offset -> offset.producerId() == producerId));
   }
 
-  /** A producer's transaction has ended. */
+  /** Applies or discards the pending offsets of a producer whose transaction has ended. */
   void end(long producerId, boolean committed) {
     for (Map.Entry<TopicPartition, List<Pending>> entry : List.copyOf(pending.entrySet())) {
       TopicPartition partition = entry.getKey();

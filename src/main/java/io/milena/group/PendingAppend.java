@@ -7,18 +7,18 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.protocol.Message;
 import org.jspecify.annotations.Nullable;
 
-/** What a group goes on with once records are written. */
+/** An append in flight, with the context that the group needs to continue when it completes. */
 sealed interface PendingAppend {
 
-  /** The records under way. */
+  /** Returns the records being written. */
   List<GroupRecord> records();
 
-  /** Within whose transaction they are written, if in one. */
+  /** Returns the producer in whose transaction the records are written, or null. */
   default Effects.@Nullable Producer producer() {
     return null;
   }
 
-  /** An answer waits for offsets to be stored or forgotten. */
+  /** A response is waiting for offsets to be stored or deleted. */
   record Answer(
       List<GroupRecord> records,
       Effects.@Nullable Producer producer,
@@ -40,10 +40,10 @@ sealed interface PendingAppend {
       implements PendingAppend {}
 
   /**
-   * A static member came back under a new id and keeps its assignment.
+   * A static member rejoined with a new member ID and retains its assignment.
    *
-   * @param former the member as it was, to be put back if the write fails
-   * @param formerLeader the leader's id before
+   * @param former the previous state of the member, which is restored if the write fails
+   * @param formerLeader the ID of the previous leader
    */
   record StaticMemberReturned(
       List<GroupRecord> records,
@@ -55,10 +55,10 @@ sealed interface PendingAppend {
       long requestId)
       implements PendingAppend {}
 
-  /** The group and all it remembers goes. */
+  /** The group and all its offsets are being deleted. */
   record Deletion(List<GroupRecord> records, long requestId, GroupRequest.Delete request)
       implements PendingAppend {}
 
-  /** Nothing waits for it. */
+  /** An append that no request is waiting for. */
   record Bookkeeping(List<GroupRecord> records) implements PendingAppend {}
 }

@@ -16,8 +16,9 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state machine of a classic group: who is waited for, until when, and what a new generation
- * is. The only place that changes state and generation.
+ * The rebalance state machine of a classic group. It tracks the members that the group is waiting
+ * for and their deadlines, and starts new generations. Only this class changes the group's state
+ * and generation.
  *
  * <pre>
  * EMPTY ──join──▶ PREPARING_REBALANCE ──all joined, or time is up──▶ COMPLETING_REBALANCE
@@ -45,14 +46,19 @@ final class Rebalance {
 
   private long joinDeadlineMs = Member.NEVER;
 
-  /** What may still be added to the delay of the first rebalance, 0 in any other. */
+  /**
+   * The time by which the delay of the first rebalance can still be extended; 0 in later
+   * rebalances.
+   */
   private int initialRemainingMs;
 
   private boolean newMemberAdded;
   private final Set<String> awaitedSync = new LinkedHashSet<>();
   private long syncDeadlineMs = Member.NEVER;
 
-  /** Invariant: at or before every deadline of the group. */
+  /**
+   * The next time to check deadlines. Invariant: it is at or before every deadline of the group.
+   */
   private long wakeAtMs = Member.NEVER;
 
   Rebalance(String groupId, GroupConfig config, Membership members, Appends appends) {
@@ -86,12 +92,12 @@ final class Rebalance {
     return wakeAtMs;
   }
 
-  /** Of the last rebalances, the newest first. */
+  /** Returns the causes of the most recent rebalances, newest first. */
   List<GroupStatus.Cause> causes() {
     return causes;
   }
 
-  /** Whether the rebalance that is under way cannot end without this member. */
+  /** Returns whether the rebalance in progress cannot complete without this member. */
   boolean awaits(Member member) {
     return switch (state) {
       case PREPARING_REBALANCE -> !member.isAwaitingJoin();
@@ -100,7 +106,7 @@ final class Rebalance {
     };
   }
 
-  /** Takes over a stored generation, in a group just loaded. */
+  /** Restores a stored generation after the group is loaded. */
   void restore(GroupMetadata stored, Moment now, Effects out) {
     generation = stored.generation();
     protocol = stored.protocol();
@@ -130,14 +136,17 @@ final class Rebalance {
     wakeAtMs = Member.NEVER;
   }
 
-  /** A deletion could not be stored: the group is there still. */
+  /** Returns the group to the empty state because its deletion could not be stored. */
   void reviveAsEmpty() {
     if (!stopped) {
       state = GroupState.EMPTY;
     }
   }
 
-  /** A deletion is stored: from here on a group of this name is a new one. */
+  /**
+   * Resets the state after a deletion was stored. A later group with the same ID starts from
+   * scratch.
+   */
   void beginAnew() {
     reviveAsEmpty();
     previousState = GroupState.EMPTY;
@@ -149,7 +158,7 @@ final class Rebalance {
     members.restore(null, null);
   }
 
-  /** The group is not coordinated here any more, for good. */
+  /** Marks the group as permanently dead because this node is no longer its coordinator. */
   void stop() {
     stopped = true;
     toDead();
@@ -163,7 +172,7 @@ final class Rebalance {
 
   // ---- sessions
 
-  /** Starts a member's session anew. */
+  /** Restarts a member's session timeout. */
   void keepAlive(Member member, Moment now) {
     keepAlive(member, now, member.sessionTimeoutMs);
   }
@@ -183,7 +192,10 @@ final class Rebalance {
     wakeAtMs = Math.min(wakeAtMs, deadlineMs);
   }
 
-  /** Does what is due. To be called at {@link #wakeAtMs()} or later; too early does no harm. */
+  /**
+   * Handles the deadlines that have passed. Call it at or after {@link #wakeAtMs()}; an early call
+   * is harmless.
+   */
   void onTimer(Moment now, Effects out) {
     if (state == GroupState.DEAD) {
       return;
@@ -210,7 +222,8 @@ final class Rebalance {
       if (member.isExpired(now.monotonicMs())) {
         expired.add(member);
       } else if (member.sessionDeadlineMs <= now.monotonicMs()) {
-        // Parked, so alive; its session starts anew when the parked request is answered.
+        // A pending request keeps the member alive. Its session timeout restarts when the request
+        // completes.
         member.sessionDeadlineMs = Member.NEVER;
       }
     }
@@ -227,7 +240,7 @@ final class Rebalance {
     }
   }
 
-  /** Takes a member out and tells it so, should it wait for an answer. */
+  /** Removes a member and fails its pending requests with UNKNOWN_MEMBER_ID. */
   void remove(Member member, Effects out) {
     answerJoin(member, error(Errors.UNKNOWN_MEMBER_ID, Membership.UNKNOWN_MEMBER_ID), out);
     answerSync(member, syncError(Errors.UNKNOWN_MEMBER_ID), out);
@@ -236,9 +249,10 @@ final class Rebalance {
   }
 
   /**
-   * Goes on after members went.
+   * Starts or advances a rebalance after members were removed.
    *
-   * @param cause who went, and why; null where only pending ones did
+   * @param cause a description of which member was removed and why, or null if only pending members
+   *     were removed
    */
   void afterRemoval(@Nullable String cause, Moment now, Effects out) {
     switch (state) {
@@ -254,7 +268,10 @@ final class Rebalance {
 
   // ---- joining
 
-  /** A member was added or changed: begins a rebalance, or finishes the one there is. */
+  /**
+   * Starts a rebalance after a member was added or updated, or completes the one in progress if
+   * possible.
+   */
   void prepareOrComplete(String cause, Moment now, Effects out) {
     switch (state) {
       case EMPTY, STABLE, COMPLETING_REBALANCE -> prepare(cause, now, out);
@@ -263,14 +280,14 @@ final class Rebalance {
     }
   }
 
-  /** Says that the first rebalance may wait for yet more members. */
+  /** Records that a member was added, which may extend the delay of the first rebalance. */
   void noteNewMember() {
     if (state == GroupState.PREPARING_REBALANCE && previousState == GroupState.EMPTY) {
       newMemberAdded = true;
     }
   }
 
-  /** Begins a rebalance: everyone has to join again. */
+  /** Starts a rebalance, which requires all members to rejoin. */
   void prepare(String cause, Moment now, Effects out) {
     causes =
         Stream.concat(Stream.of(new GroupStatus.Cause(now.wallClockMs(), cause)), causes.stream())
@@ -310,7 +327,10 @@ final class Rebalance {
     }
   }
 
-  /** The first rebalance of a group waits out its delay; any other ends when all have joined. */
+  /**
+   * Completes the join phase if all members have joined. The first rebalance of an empty group
+   * always waits for its full delay.
+   */
   void maybeComplete(Moment now, Effects out) {
     if (state == GroupState.PREPARING_REBALANCE
         && previousState != GroupState.EMPTY
@@ -329,7 +349,8 @@ final class Rebalance {
       remove(member, out);
     }
     if (!members.isEmpty() && !members.electJoinedLeader()) {
-      // Only static members, none of which has joined: their sessions decide.
+      // Only static members remain and none has rejoined. Wait until they rejoin or their sessions
+      // expire.
       joinBy(now.monotonicMs() + members.rebalanceTimeoutMs());
       return;
     }
@@ -354,7 +375,7 @@ final class Rebalance {
     wakeBy(syncDeadlineMs);
   }
 
-  /** What a member that joined learns of the generation; the leader learns of everyone. */
+  /** Returns the JoinGroup response for a member. Only the leader's response lists all members. */
   JoinGroupResponseData generationAsSeenBy(Member member) {
     JoinGroupResponseData response =
         new JoinGroupResponseData()
@@ -379,7 +400,7 @@ final class Rebalance {
 
   // ---- assignments
 
-  /** A member need not be waited for any more in this generation. */
+  /** Stops waiting for a member's SyncGroup request in this generation. */
   void syncArrived(String memberId) {
     awaitedSync.remove(memberId);
     if (awaitedSync.isEmpty()) {
@@ -403,11 +424,11 @@ final class Rebalance {
     }
     awaitedSync.clear();
     if (!silent.isEmpty()) {
-      prepare("a member did not ask for its assignment in time", now, out);
+      prepare("a member did not send its SyncGroup request in time", now, out);
     }
   }
 
-  /** Gives everyone the stored assignment. */
+  /** Sends the stored assignment to the waiting members and makes the group stable. */
   void settle(Map<String, byte[]> assignments, Moment now, Effects out) {
     for (Member member : members.all()) {
       member.assignment = assignments.getOrDefault(member.memberId, Member.NO_BYTES);
@@ -418,7 +439,7 @@ final class Rebalance {
     moveTo(GroupState.STABLE, now);
   }
 
-  /** Takes all assignments back and sends parked members away with an error. */
+  /** Clears all assignments and fails the pending SyncGroup requests with the error. */
   void resetAssignments(Errors error, Moment now, Effects out) {
     for (Member member : members.all()) {
       member.assignment = Member.NO_BYTES;
@@ -435,7 +456,7 @@ final class Rebalance {
         .setAssignment(member.assignment);
   }
 
-  /** The current generation as a record. */
+  /** Returns the current generation as a record. */
   GroupRecord snapshot(Map<String, byte[]> assignments) {
     List<GroupMetadata.StoredMember> stored = new ArrayList<>(members.size());
     for (Member member : members.all()) {
@@ -454,7 +475,7 @@ final class Rebalance {
             stored));
   }
 
-  // ---- parked requests
+  // ---- pending requests
 
   void answerJoin(Member member, JoinGroupResponseData response, Effects out) {
     out.reply(members.takeJoinRequest(member), response);

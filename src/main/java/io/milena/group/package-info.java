@@ -1,4 +1,7 @@
-/** The consumer-group coordinator as a deterministic core: decide, append, replay. */
+/**
+ * The deterministic core of the group coordinator. It validates requests, returns the records to
+ * append, and updates its state by replaying them.
+ */
 @NullMarked
 package io.milena.group;
 

@@ -5,23 +5,18 @@ import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 
-/**
- * The operations that make files durable. Tests replace them to count, delay and fail flushes.
- */
+/** The operations that make files durable. Tests replace them to count, delay and fail flushes. */
 interface Disk {
-  /**
- * Blocks until the file's content and length will survive a power failure.
- */
+  /** Blocks until the file's content and length will survive a power failure. */
   void force(FileChannel channel) throws IOException;
 
   /**
- * Blocks until the files created, renamed or deleted in the directory will survive a power failure.
- */
+   * Blocks until the files created, renamed or deleted in the directory will survive a power
+   * failure.
+   */
   void forceDirectory(Path directory) throws IOException;
 
-  /**
- * The implementation that uses the real file system.
- */
+  /** The implementation that uses the real file system. */
   Disk REAL =
       new Disk() {
         @Override

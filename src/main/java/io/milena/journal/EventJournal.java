@@ -21,36 +21,36 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores the events of all persistent actors of a node in one sequence of segment files. A single writer thread takes all pending requests, writes them with one call, makes them durable with one flush (group commit), and only then completes them. This class is thread-safe.
+ * Stores the events of all persistent actors of a node in one sequence of segment files. A single
+ * writer thread takes all pending requests, writes them with one call, makes them durable with one
+ * flush (group commit), and only then completes them. This class is thread-safe.
  *
- * <p>A write that fails for lack of disk space or file descriptors is rolled back and rejected. The journal remains usable, and the next write may succeed. After any other failure the state on disk is unknown, so all requests are rejected until the journal is reopened. A segment is deleted once it contains no live events.
+ * <p>A write that fails for lack of disk space or file descriptors is rolled back and rejected. The
+ * journal remains usable, and the next write may succeed. After any other failure the state on disk
+ * is unknown, so all requests are rejected until the journal is reopened. A segment is deleted once
+ * it contains no live events.
  */
 final class EventJournal implements Closeable {
   /**
- * The maximum number of requests queued for the writer; further ones are rejected. Each actor has at most one outstanding.
- */
+   * The maximum number of requests queued for the writer; further ones are rejected. Each actor has
+   * at most one outstanding.
+   */
   static final int WAITING_MAX = 65_536;
 
-  /**
- * The maximum number of requests in one group commit, which bounds the size of a flush.
- */
+  /** The maximum number of requests in one group commit, which bounds the size of a flush. */
   private static final int GROUP_MAX = 1_024;
 
-  /**
- * The number of frames read at a time, so that a long replay does not block writes.
- */
+  /** The number of frames read at a time, so that a long replay does not block writes. */
   private static final int REPLAY_FRAMES = 64;
 
   /**
- * The preallocated space, enough for several hundred metadata changes of 100 to 300 bytes each.
- */
+   * The preallocated space, enough for several hundred metadata changes of 100 to 300 bytes each.
+   */
   static final int RESERVE_BYTES = 128 << 10;
 
   private static final Logger LOG = LoggerFactory.getLogger(EventJournal.class);
 
-  /**
- * A request for the writer thread.
- */
+  /** A request for the writer thread. */
   private sealed interface Request {
     CompletableFuture<?> reply();
   }
@@ -66,9 +66,7 @@ final class EventJournal implements Closeable {
 
   private record Stop(CompletableFuture<@Nullable Void> reply) implements Request {}
 
-  /**
- * A write failed for lack of disk space or file descriptors, and left nothing in the journal.
- */
+  /** A write failed for lack of disk space or file descriptors, and left nothing in the journal. */
   private static final class ShortException extends IOException {
     private static final long serialVersionUID = 1;
 
@@ -76,9 +74,7 @@ final class EventJournal implements Closeable {
       super(shortage.remedy(), cause);
     }
 
-    /**
- * Wraps the failure if a resource shortage caused it, and otherwise returns it unchanged.
- */
+    /** Wraps the failure if a resource shortage caused it, and otherwise returns it unchanged. */
     static IOException of(IOException failure) {
       Shortage shortage = Shortage.of(failure);
       return shortage == null ? failure : new ShortException(shortage, failure);
@@ -102,27 +98,27 @@ final class EventJournal implements Closeable {
   private volatile boolean isClosed;
 
   /**
- * Whether the last write failed for lack of disk space or file descriptors. Writer thread only.
- */
+   * Whether the last write failed for lack of disk space or file descriptors. Writer thread only.
+   */
   private boolean isFull;
 
-  /**
- * Whether the active segment's directory entry is durable. Writer thread only.
- */
+  /** Whether the active segment's directory entry is durable. Writer thread only. */
   private boolean isNamed = true;
 
   /**
- * Whether the last attempt to preallocate the reserve failed for lack of space. Writer thread only.
- */
+   * Whether the last attempt to preallocate the reserve failed for lack of space. Writer thread
+   * only.
+   */
   private boolean isShort;
 
   private final Thread writer;
 
   /**
- * Opens a journal. Reads its segments and truncates a torn final write.
- * @param segmentBytes the size at which a new segment is rolled
- * @throws JournalDamagedException if acknowledged data is corrupt
- */
+   * Opens a journal. Reads its segments and truncates a torn final write.
+   *
+   * @param segmentBytes the size at which a new segment is rolled
+   * @throws JournalDamagedException if acknowledged data is corrupt
+   */
   EventJournal(Path directory, int segmentBytes, Disk disk) throws IOException {
     this.directory = Files.createDirectories(directory);
     this.segmentBytes = segmentBytes;
@@ -138,9 +134,7 @@ final class EventJournal implements Closeable {
     writer.start();
   }
 
-  /**
- * Appends events atomically. The future completes when they are durable.
- */
+  /** Appends events atomically. The future completes when they are durable. */
   CompletableFuture<@Nullable Void> write(String persistenceId, List<StoredEvent> events) {
     var reply = new CompletableFuture<@Nullable Void>();
     var frame = new JournalFrame.Events(persistenceId, List.copyOf(events));
@@ -149,8 +143,9 @@ final class EventJournal implements Closeable {
   }
 
   /**
- * Deletes the events up to and including {@code to}. The future completes when the deletion is durable.
- */
+   * Deletes the events up to and including {@code to}. The future completes when the deletion is
+   * durable.
+   */
   CompletableFuture<@Nullable Void> deleteTo(String persistenceId, long to) {
     var reply = new CompletableFuture<@Nullable Void>();
     enqueue(new Delete(persistenceId, to, reply));
@@ -158,8 +153,9 @@ final class EventJournal implements Closeable {
   }
 
   /**
- * Returns the highest sequence number ever used, or 0 if there is none. The result reflects all earlier writes.
- */
+   * Returns the highest sequence number ever used, or 0 if there is none. The result reflects all
+   * earlier writes.
+   */
   CompletableFuture<Long> highest(String persistenceId) {
     var reply = new CompletableFuture<Long>();
     enqueue(new Query(() -> reply.complete(index.highest(persistenceId)), reply));
@@ -167,11 +163,12 @@ final class EventJournal implements Closeable {
   }
 
   /**
- * Passes events to the consumer in order. The consumer is not called on the writer thread.
- * @param from the first sequence number, inclusive
- * @param to the last sequence number, inclusive
- * @param countMax the maximum number of events
- */
+   * Passes events to the consumer in order. The consumer is not called on the writer thread.
+   *
+   * @param from the first sequence number, inclusive
+   * @param to the last sequence number, inclusive
+   * @param countMax the maximum number of events
+   */
   CompletableFuture<@Nullable Void> replay(
       String persistenceId, long from, long to, long countMax, Consumer<StoredEvent> consumer) {
     if (from > to || countMax <= 0) {
@@ -196,9 +193,7 @@ final class EventJournal implements Closeable {
     });
   }
 
-  /**
- * Waits for the pending requests to complete, then closes the files.
- */
+  /** Waits for the pending requests to complete, then closes the files. */
   @Override
   public void close() {
     if (isClosed) {
@@ -228,7 +223,10 @@ final class EventJournal implements Closeable {
           .reply()
           .completeExceptionally(
               new IllegalStateException(
-                  WAITING_MAX + " requests are already queued for journal " + directory + "; the disk may be too slow"));
+                  WAITING_MAX
+                      + " requests are already queued for journal "
+                      + directory
+                      + "; the disk may be too slow"));
     }
   }
 
@@ -247,9 +245,7 @@ final class EventJournal implements Closeable {
     }
   }
 
-  /**
- * Processes a group of requests and returns whether it contained the stop request.
- */
+  /** Processes a group of requests and returns whether it contained the stop request. */
   private boolean serve(List<Request> group) {
     IOException earlier = failure;
     try {
@@ -309,9 +305,7 @@ final class EventJournal implements Closeable {
     append(frames, encoded);
   }
 
-  /**
- * Returns the highest sequence number, including the frames that are about to be written.
- */
+  /** Returns the highest sequence number, including the frames that are about to be written. */
   private long highestWith(List<JournalFrame> frames, String persistenceId) {
     long highest = index.highest(persistenceId);
     for (JournalFrame frame : frames) {
@@ -343,9 +337,13 @@ final class EventJournal implements Closeable {
   }
 
   /**
- * Ensures that the active segment has preallocated space. An operation that frees a full disk, such as deleting a topic, must itself be written first. (etcd preallocates its log for the same reason.)
- * @return false if there is no space for the reserve, in which case no new segment can be rolled either
- */
+   * Ensures that the active segment has preallocated space. An operation that frees a full disk,
+   * such as deleting a topic, must itself be written first. (etcd preallocates its log for the same
+   * reason.)
+   *
+   * @return false if there is no space for the reserve, in which case no new segment can be rolled
+   *     either
+   */
   private boolean keepReserve() throws IOException {
     if (active.reservedBytes() >= RESERVE_BYTES / 2) {
       return true;
@@ -361,7 +359,8 @@ final class EventJournal implements Closeable {
       if (!isShort) {
         isShort = true;
         LOG.warn(
-            "Journal {} is out of disk space and is using its remaining {} reserved bytes, which" + " are intended for deleting topics or reducing their retention",
+            "Journal {} is out of disk space and is using its remaining {} reserved bytes, which"
+                + " are intended for deleting topics or reducing their retention",
             directory,
             active.reservedBytes());
       }
@@ -370,8 +369,8 @@ final class EventJournal implements Closeable {
   }
 
   /**
- * Appends frames without flushing them. If the disk is full, the partial write is rolled back.
- */
+   * Appends frames without flushing them. If the disk is full, the partial write is rolled back.
+   */
   private JournalSegment.Location[] write(ByteBuffer[] encoded) throws IOException {
     JournalSegment.End before = active.end();
     try {
@@ -388,8 +387,8 @@ final class EventJournal implements Closeable {
   }
 
   /**
- * Rolls a new segment. If a resource shortage prevents that, the current segment stays active.
- */
+   * Rolls a new segment. If a resource shortage prevents that, the current segment stays active.
+   */
   private void roll() throws IOException {
     active.trim();
     disk.force(active.channel());
@@ -407,8 +406,9 @@ final class EventJournal implements Closeable {
   }
 
   /**
- * Flushes the directory after a roll, so that a crash cannot lose the new segment and its content.
- */
+   * Flushes the directory after a roll, so that a crash cannot lose the new segment and its
+   * content.
+   */
   private void name() throws IOException {
     if (!isNamed) {
       try {
@@ -421,8 +421,9 @@ final class EventJournal implements Closeable {
   }
 
   /**
- * Deletes sealed segments that have no live events, after rewriting the deletion markers that only they contain.
- */
+   * Deletes sealed segments that have no live events, after rewriting the deletion markers that
+   * only they contain.
+   */
   private void reclaim() throws IOException {
     for (JournalSegment segment : List.copyOf(sealed)) {
       if (segment.liveFrames == 0) {
@@ -481,8 +482,9 @@ final class EventJournal implements Closeable {
   }
 
   /**
- * Returns a stage that completes with the cause when the journal fails permanently. Lack of disk space is not a permanent failure.
- */
+   * Returns a stage that completes with the cause when the journal fails permanently. Lack of disk
+   * space is not a permanent failure.
+   */
   CompletionStage<IOException> failed() {
     return failed;
   }
@@ -490,7 +492,8 @@ final class EventJournal implements Closeable {
   private void fail(List<Request> group, IOException cause) {
     failure = cause;
     failed.complete(cause);
-    LOG.error("Failed to write to journal {}; it will reject all further requests", directory, cause);
+    LOG.error(
+        "Failed to write to journal {}; it will reject all further requests", directory, cause);
     refuse(group, cause);
   }
 
@@ -536,8 +539,11 @@ final class EventJournal implements Closeable {
   }
 
   /**
- * Returns whether a corrupt frame had been acknowledged, and so is not a torn write. An actor writes its events one at a time. If one of its events follows the corrupt frame and the preceding event is missing, then that preceding event and everything before it had been durable.
- */
+   * Returns whether a corrupt frame had been acknowledged, and so is not a torn write. An actor
+   * writes its events one at a time. If one of its events follows the corrupt frame and the
+   * preceding event is missing, then that preceding event and everything before it had been
+   * durable.
+   */
   private boolean isAcknowledged(JournalSegment segment, long damagedFrame) throws IOException {
     var missing = new ArrayList<JournalFrame>();
     segment.scan(

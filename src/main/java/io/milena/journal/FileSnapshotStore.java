@@ -22,9 +22,11 @@ import scala.concurrent.Future;
 import scala.jdk.javaapi.FutureConverters;
 
 /**
- * The Akka Persistence snapshot store {@code milena.snapshot-store}. Each snapshot is one file that is written atomically. If a snapshot is corrupt, the previous one is loaded instead.
+ * The Akka Persistence snapshot store {@code milena.snapshot-store}. Each snapshot is one file that
+ * is written atomically. If a snapshot is corrupt, the previous one is loaded instead.
  *
- * <p>The setting {@code dir} specifies the directory. If it is empty, the directory is {@code snapshots} under {@code milena.journal.dir}.
+ * <p>The setting {@code dir} specifies the directory. If it is empty, the directory is {@code
+ * snapshots} under {@code milena.journal.dir}.
  */
 public final class FileSnapshotStore extends SnapshotStore {
   private static final Logger LOG = LoggerFactory.getLogger(FileSnapshotStore.class);

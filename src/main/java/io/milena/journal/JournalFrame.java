@@ -8,7 +8,8 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * The unit of atomicity in the journal: either the events of one atomic write, or a deletion marker.
+ * The unit of atomicity in the journal: either the events of one atomic write, or a deletion
+ * marker.
  *
  * <pre>
  * bytes  field
@@ -23,34 +24,28 @@ import java.util.zip.CRC32C;
 sealed interface JournalFrame {
   int HEADER_BYTES = 8;
 
-  /**
- * The maximum size of a frame body. A larger length indicates corruption.
- */
+  /** The maximum size of a frame body. A larger length indicates corruption. */
   int BODY_BYTES_MAX = 512 * 1024 * 1024;
 
   byte EVENTS = 1;
   byte DELETION = 2;
 
-  /**
- * Returns the ID of the persistent actor that this frame belongs to.
- */
+  /** Returns the ID of the persistent actor that this frame belongs to. */
   String persistenceId();
 
-  /**
- * One or more events in ascending order of sequence number.
- */
+  /** One or more events in ascending order of sequence number. */
   record Events(String persistenceId, List<StoredEvent> events) implements JournalFrame {}
 
   /**
- * A deletion marker.
- * @param deletedTo the sequence number of the last deleted event
- * @param highest the highest sequence number ever used, which must be remembered after its event is deleted
- */
+   * A deletion marker.
+   *
+   * @param deletedTo the sequence number of the last deleted event
+   * @param highest the highest sequence number ever used, which must be remembered after its event
+   *     is deleted
+   */
   record Deletion(String persistenceId, long deletedTo, long highest) implements JournalFrame {}
 
-  /**
- * Returns the serialized header and body, ready to be written.
- */
+  /** Returns the serialized header and body, ready to be written. */
   default ByteBuffer encode() {
     byte[] id = persistenceId().getBytes(UTF_8);
     if (id.length > 0xFFFF) {
@@ -91,16 +86,12 @@ sealed interface JournalFrame {
     return buffer;
   }
 
-  /**
- * Returns whether the checksum of the complete frame in the buffer is valid.
- */
+  /** Returns whether the checksum of the complete frame in the buffer is valid. */
   static boolean isIntact(ByteBuffer frame) {
     return frame.getInt(4) == checksum(frame);
   }
 
-  /**
- * Deserializes a complete frame whose checksum is valid.
- */
+  /** Deserializes a complete frame whose checksum is valid. */
   static JournalFrame decode(ByteBuffer frame) {
     var body = frame.duplicate().position(HEADER_BYTES);
     byte kind = body.get();

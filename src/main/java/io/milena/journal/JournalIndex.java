@@ -9,20 +9,17 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The in-memory index of each persistent actor's events. It is built by scanning all segments at startup and updated on every write. It is confined to the journal's writer thread.
+ * The in-memory index of each persistent actor's events. It is built by scanning all segments at
+ * startup and updated on every write. It is confined to the journal's writer thread.
  */
 final class JournalIndex {
-  /**
- * The index state of one actor.
- */
+  /** The index state of one actor. */
   private static final class Stream {
     long highest;
     long deletedTo;
     @Nullable JournalSegment segmentOfDeletion;
 
-    /**
- * The frames that contain at least one live event, by their last sequence number.
- */
+    /** The frames that contain at least one live event, by their last sequence number. */
     final TreeMap<Long, Location> live = new TreeMap<>();
   }
 
@@ -64,8 +61,9 @@ final class JournalIndex {
   }
 
   /**
- * Returns the first {@code countMax} frames that contain events at or after the given sequence number.
- */
+   * Returns the first {@code countMax} frames that contain events at or after the given sequence
+   * number.
+   */
   List<Location> locate(String persistenceId, long from, int countMax) {
     Stream stream = streams.get(persistenceId);
     return stream == null
@@ -73,9 +71,7 @@ final class JournalIndex {
         : stream.live.tailMap(from, true).values().stream().limit(countMax).toList();
   }
 
-  /**
- * Returns the deletion markers that only this segment contains.
- */
+  /** Returns the deletion markers that only this segment contains. */
   List<JournalFrame.Deletion> deletionsIn(JournalSegment segment) {
     var deletions = new ArrayList<JournalFrame.Deletion>();
     streams.forEach((persistenceId, stream) -> {

@@ -11,14 +11,13 @@ import java.util.List;
 import java.util.function.BiConsumer;
 
 /**
- * A file of journal frames. Only the last segment of a journal is written to; the others are sealed.
+ * A file of journal frames. Only the last segment of a journal is written to; the others are
+ * sealed.
  */
 final class JournalSegment implements Closeable {
   private static final String SUFFIX = ".journal";
 
-  /**
- * The location of a frame.
- */
+  /** The location of a frame. */
   record Location(JournalSegment segment, long positionBytes, int sizeBytes) {}
 
   private final long number;
@@ -27,13 +26,11 @@ final class JournalSegment implements Closeable {
   private long sizeBytes;
 
   /**
- * The size of the file. The space after the frames is filled with zeros; see {@link #reserve}.
- */
+   * The size of the file. The space after the frames is filled with zeros; see {@link #reserve}.
+   */
   private long reservedTo;
 
-  /**
- * The number of frames with events that are not deleted. Maintained by {@link JournalIndex}.
- */
+  /** The number of frames with events that are not deleted. Maintained by {@link JournalIndex}. */
   int liveFrames;
 
   private JournalSegment(long number, Path file, FileChannel channel) throws IOException {
@@ -53,9 +50,7 @@ final class JournalSegment implements Closeable {
             file, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE));
   }
 
-  /**
- * Returns the numbers of the segments in a directory, in ascending order.
- */
+  /** Returns the numbers of the segments in a directory, in ascending order. */
   static List<Long> numbersIn(Path directory) throws IOException {
     try (var files = Files.list(directory)) {
       return files
@@ -84,9 +79,11 @@ final class JournalSegment implements Closeable {
   }
 
   /**
- * Visits every frame starting at {@code from}, which must be a frame boundary.
- * @return the position after the last complete and valid frame. Any data after it is a torn write or corruption.
- */
+   * Visits every frame starting at {@code from}, which must be a frame boundary.
+   *
+   * @return the position after the last complete and valid frame. Any data after it is a torn write
+   *     or corruption.
+   */
   long scan(long from, BiConsumer<JournalFrame, Location> visitor) throws IOException {
     var bytes = ByteBuffer.allocate(Math.toIntExact(sizeBytes));
     readFully(bytes, 0);
@@ -109,8 +106,9 @@ final class JournalSegment implements Closeable {
   }
 
   /**
- * Returns the position of the frame after a corrupt frame if the corrupt frame's length is plausible, and otherwise the end of the segment.
- */
+   * Returns the position of the frame after a corrupt frame if the corrupt frame's length is
+   * plausible, and otherwise the end of the segment.
+   */
   long behind(long damagedFrame) throws IOException {
     var header = ByteBuffer.allocate(JournalFrame.HEADER_BYTES);
     readFully(header, damagedFrame);
@@ -118,9 +116,7 @@ final class JournalSegment implements Closeable {
     return end > damagedFrame && end < sizeBytes ? end : sizeBytes;
   }
 
-  /**
- * Truncates the file to the given size.
- */
+  /** Truncates the file to the given size. */
   void truncate(long toBytes) throws IOException {
     channel.truncate(toBytes);
     sizeBytes = toBytes;
@@ -128,8 +124,9 @@ final class JournalSegment implements Closeable {
   }
 
   /**
- * Returns whether the file contains only zeros from the position on, which indicates an unused reserve.
- */
+   * Returns whether the file contains only zeros from the position on, which indicates an unused
+   * reserve.
+   */
   boolean isZeroFrom(long position) throws IOException {
     var bytes = ByteBuffer.allocate(Math.toIntExact(sizeBytes - position));
     readFully(bytes, position);
@@ -142,24 +139,24 @@ final class JournalSegment implements Closeable {
     return true;
   }
 
-  /**
- * Sets the position at which the frames end. The rest of the file is the reserve.
- */
+  /** Sets the position at which the frames end. The rest of the file is the reserve. */
   void endsAt(long position) {
     sizeBytes = position;
   }
 
-  /**
- * Returns the number of bytes that can be written without the file system allocating space.
- */
+  /** Returns the number of bytes that can be written without the file system allocating space. */
   long reservedBytes() {
     return reservedTo - sizeBytes;
   }
 
   /**
- * Preallocates space by writing zeros after the frames, so that appends still succeed when the disk is full. This works only on file systems that overwrite in place; a copy-on-write file system still needs free space.
- * @throws IOException if the write fails, for example on a full disk. Part of the space may have been reserved.
- */
+   * Preallocates space by writing zeros after the frames, so that appends still succeed when the
+   * disk is full. This works only on file systems that overwrite in place; a copy-on-write file
+   * system still needs free space.
+   *
+   * @throws IOException if the write fails, for example on a full disk. Part of the space may have
+   *     been reserved.
+   */
   void reserve(int bytes) throws IOException {
     long to = sizeBytes + bytes;
     while (reservedTo < to) {
@@ -167,25 +164,21 @@ final class JournalSegment implements Closeable {
     }
   }
 
-  /**
- * Writes zeros at a position with a single call and returns the number of bytes written.
- */
+  /** Writes zeros at a position with a single call and returns the number of bytes written. */
   private int zero(long from, long to) throws IOException {
     return channel.write(ByteBuffer.allocate((int) Math.min(64 << 10, to - from)), from);
   }
 
   /**
- * The end of the frames and of the reserve, to be restored if a write fails for lack of space.
- */
+   * The end of the frames and of the reserve, to be restored if a write fails for lack of space.
+   */
   record End(long sizeBytes, long reservedTo) {}
 
   End end() {
     return new End(sizeBytes, reservedTo);
   }
 
-  /**
- * Rolls back everything written since {@code before} and restores the reserve.
- */
+  /** Rolls back everything written since {@code before} and restores the reserve. */
   void restore(End before) throws IOException {
     long writtenTo = Math.min(sizeBytes, before.reservedTo());
     truncate(before.reservedTo());
@@ -195,18 +188,14 @@ final class JournalSegment implements Closeable {
     }
   }
 
-  /**
- * Releases the reserve, because a sealed segment must end with its last frame.
- */
+  /** Releases the reserve, because a sealed segment must end with its last frame. */
   void trim() throws IOException {
     if (reservedTo > sizeBytes) {
       truncate(sizeBytes);
     }
   }
 
-  /**
- * Appends frames without flushing them and returns their locations.
- */
+  /** Appends frames without flushing them and returns their locations. */
   Location[] append(ByteBuffer[] frames) throws IOException {
     var locations = new Location[frames.length];
     long position = sizeBytes;

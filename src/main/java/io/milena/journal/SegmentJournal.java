@@ -21,9 +21,12 @@ import scala.jdk.javaapi.CollectionConverters;
 import scala.jdk.javaapi.FutureConverters;
 
 /**
- * The Akka Persistence journal {@code milena.journal}. An event is acknowledged once it is durable, and concurrent writes share one flush. Events are stored with Akka's serialization, so they include the serializer ID, manifest, writer ID and timestamp.
+ * The Akka Persistence journal {@code milena.journal}. An event is acknowledged once it is durable,
+ * and concurrent writes share one flush. Events are stored with Akka's serialization, so they
+ * include the serializer ID, manifest, writer ID and timestamp.
  *
- * <p>The settings are {@code dir}, a directory that only this journal uses, and {@code segment-bytes}.
+ * <p>The settings are {@code dir}, a directory that only this journal uses, and {@code
+ * segment-bytes}.
  */
 public final class SegmentJournal extends AsyncWriteJournal {
   private final Serialization serialization = SerializationExtension.get(context().system());
@@ -91,8 +94,9 @@ public final class SegmentJournal extends AsyncWriteJournal {
   }
 
   /**
- * Writes the events. A payload that cannot be serialized is rejected, whereas a disk failure fails the actor.
- */
+   * Writes the events. A payload that cannot be serialized is rejected, whereas a disk failure
+   * fails the actor.
+   */
   private CompletableFuture<Optional<Exception>> write(AtomicWrite message) {
     List<StoredEvent> events;
     try {

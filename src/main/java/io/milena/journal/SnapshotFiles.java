@@ -13,20 +13,21 @@ import java.util.Optional;
 import java.util.zip.CRC32C;
 
 /**
- * Stores snapshots in one directory per persistent actor. A file contains the four-byte CRC-32C of the data, followed by the data. Its name consists of the sequence number and the timestamp. This class is thread-safe.
+ * Stores snapshots in one directory per persistent actor. A file contains the four-byte CRC-32C of
+ * the data, followed by the data. Its name consists of the sequence number and the timestamp. This
+ * class is thread-safe.
  */
 final class SnapshotFiles {
   private static final String SUFFIX = ".snapshot";
 
-  /**
- * The maximum length of a file name that all file systems support.
- */
+  /** The maximum length of a file name that all file systems support. */
   private static final int DIRECTORY_NAME_MAX = 255;
 
   /**
- * The identity of a snapshot.
- * @param timestampMs the time at which the snapshot was taken
- */
+   * The identity of a snapshot.
+   *
+   * @param timestampMs the time at which the snapshot was taken
+   */
   record Name(String persistenceId, long sequenceNumber, long timestampMs) {
     String fileName() {
       return sequenceNumber + "-" + timestampMs + SUFFIX;
@@ -39,9 +40,7 @@ final class SnapshotFiles {
     this.directory = directory;
   }
 
-  /**
- * Returns an actor's snapshots, newest first.
- */
+  /** Returns an actor's snapshots, newest first. */
   List<Name> list(String persistenceId) throws IOException {
     Path home = home(persistenceId);
     if (!Files.isDirectory(home)) {
@@ -60,8 +59,9 @@ final class SnapshotFiles {
   }
 
   /**
- * Saves a snapshot durably, replacing any with the same name. An actor saves only one snapshot at a time.
- */
+   * Saves a snapshot durably, replacing any with the same name. An actor saves only one snapshot at
+   * a time.
+   */
   void save(Name name, byte[] data) throws IOException {
     Path home = home(name.persistenceId());
     if (!Files.isDirectory(home)) {

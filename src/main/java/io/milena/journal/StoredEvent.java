@@ -2,6 +2,7 @@ package io.milena.journal;
 
 /**
  * An event of a persistent actor.
+ *
  * @param sequenceNumber the actor's sequence number, which starts at 1 and increases
  * @param data the serialized event, which must not be modified
  */

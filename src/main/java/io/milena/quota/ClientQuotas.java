@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Which quota a client has, of all there are (KIP-55, KIP-612). */
+/** Resolves which of the configured quotas applies to a client (KIP-55, KIP-612). */
 final class ClientQuotas {
 
   private static final Optional<String> DEFAULT = Optional.empty();
@@ -20,18 +20,21 @@ final class ClientQuotas {
   private ClientQuotas() {}
 
   /**
-   * @param isOfUser whether connections of other users do not count
-   * @param isOfClientId whether connections with other client ids do not count
+   * A resolved quota.
+   *
+   * @param isOfUser whether usage is tracked separately for each user
+   * @param isOfClientId whether usage is tracked separately for each client ID
    */
   record Quota(double value, boolean isOfUser, boolean isOfClientId) {}
 
   /**
-   * The quota that is closest to a client: of the user before that of the client id, with both
-   * named before one, and by name before a default.
+   * Returns the most specific quota for a client. A user quota takes precedence over a client ID
+   * quota, a quota for both over a quota for one of them, and a named entity over the default
+   * entity.
    *
-   * @param quotas values by entity and name
-   * @param name such as {@code producer_byte_rate}
-   * @return empty if there is no limit
+   * @param quotas the quota values by entity and quota name
+   * @param name the quota name, such as {@code producer_byte_rate}
+   * @return the quota, or empty if there is no limit
    */
   static Optional<Quota> find(
       Map<QuotaEntity, ? extends Map<String, Double>> quotas,
@@ -54,7 +57,7 @@ final class ClientQuotas {
     return Optional.empty();
   }
 
-  /** Quotas by IP address; that of all others is the one without. */
+  /** Returns the quotas by IP address. The empty key holds the default quota. */
   static Map<Optional<InetAddress>, Double> ofAddresses(
       Map<QuotaEntity, ? extends Map<String, Double>> quotas, String name) {
     Map<Optional<InetAddress>, Double> byAddress = new HashMap<>();
@@ -68,7 +71,10 @@ final class ClientQuotas {
     return byAddress;
   }
 
-  /** Whom a quota may be for: the one of this name, those without their own, all together. */
+  /**
+   * Returns the candidates for one entity type in order of precedence: the named entity, the
+   * default entity, and no entity of this type.
+   */
   private static List<Map<String, Optional<String>>> closestFirst(String type, String name) {
     return List.of(Map.of(type, Optional.of(name)), Map.of(type, DEFAULT), Map.of());
   }

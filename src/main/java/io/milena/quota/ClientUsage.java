@@ -3,8 +3,8 @@ package io.milena.quota;
 import java.util.Map;
 
 /**
- * The quotas that hold for one client, and what it has used of them together with those who share
- * them. Any thread; time is monotonic, in milliseconds.
+ * The quotas that apply to one client, and their usage, which includes that of other clients that
+ * share them. This class is thread-safe. Times are monotonic and in milliseconds.
  */
 public final class ClientUsage {
 
@@ -12,7 +12,7 @@ public final class ClientUsage {
   final String clientId;
   final long generation;
 
-  /** Without those types that have no limit. */
+  /** The usage by quota type. Types without a limit are absent. */
   private final Map<QuotaType, Usage> usages;
 
   ClientUsage(String user, String clientId, long generation, Map<QuotaType, Usage> usages) {
@@ -22,15 +22,15 @@ public final class ClientUsage {
     this.usages = usages;
   }
 
-  /** Whether there is a limit of this type. */
+  /** Returns whether the client has a quota of this type. */
   public boolean isLimited(QuotaType type) {
     return usages.containsKey(type);
   }
 
   /**
-   * Counts what was used.
+   * Records usage.
    *
-   * @return for how many milliseconds the client has to wait; 0 while it keeps the limit
+   * @return the throttle time in milliseconds, or 0 if the client is within its quota
    */
   public int record(QuotaType type, double amount, long nowMs) {
     Usage usage = usages.get(type);
@@ -42,25 +42,28 @@ public final class ClientUsage {
   }
 
   /**
-   * As {@link #record}, for a client without a connection that could be held: {@link #debtMs} tells
-   * what is left of its wait.
+   * Records usage like {@link #record}, for a client that has no connection that could be muted.
+   * {@link #debtMs} returns its remaining throttle time.
    */
   public int borrow(QuotaType type, long amount, long nowMs) {
     Usage usage = usages.get(type);
     return usage == null ? 0 : usage.borrow((double) amount, nowMs);
   }
 
-  /** For how many milliseconds more it has to wait; 0 once the limit is another. */
+  /**
+   * Returns the remaining throttle time in milliseconds. It is reset to 0 when the quota changes.
+   */
   public long debtMs(QuotaType type, long nowMs) {
     Usage usage = usages.get(type);
     return usage == null ? 0 : usage.debtMs(nowMs);
   }
 
   /**
-   * Counts partitions that are to be created or deleted, as KIP-599 has it.
+   * Records the creation or deletion of partitions (KIP-599).
    *
-   * @param isStrict whether they are refused, and not counted, where the client has to wait
-   * @return for how many milliseconds it has to
+   * @param isStrict whether the mutations are rejected, and not recorded, if the client is already
+   *     throttled
+   * @return the throttle time in milliseconds
    */
   public int recordMutations(int partitions, boolean isStrict, long nowMs) {
     Usage usage = usages.get(QuotaType.CONTROLLER_MUTATION_RATE);
@@ -75,13 +78,15 @@ public final class ClientUsage {
     return isStrict ? 0 : usage.throttleMs(nowMs);
   }
 
-  /** Bytes that an answer to Fetch may have, for which nobody has to wait long. */
+  /**
+   * Returns the maximum size in bytes of a Fetch response that does not cause a long throttle time.
+   */
   public int fetchBytesMax() {
     Usage usage = usages.get(QuotaType.CONSUMER_BYTE_RATE);
     return usage == null ? Integer.MAX_VALUE : (int) usage.ofSample();
   }
 
-  /** Whether a limit is exceeded. */
+  /** Returns whether any quota is exceeded. */
   boolean isOver(long nowMs) {
     for (Usage usage : usages.values()) {
       if (usage.throttleMs(nowMs) > 0) {

@@ -23,17 +23,20 @@ import org.pcollections.HashTreePMap;
 import org.pcollections.PMap;
 
 /**
- * Knows the cluster's quotas as of the newest image, and what the clients of this node have used of
- * them: each node counts for itself, as in Kafka. Any thread; time is monotonic, in milliseconds.
+ * Tracks the quotas in the latest metadata image and their usage by this node's clients. As in
+ * Kafka, each node enforces quotas independently. This class is thread-safe. Times are monotonic
+ * and in milliseconds.
  */
 public final class QuotaManager implements MetadataListener {
 
-  /** Usages that are kept; beyond it the oldest are forgotten, and begin anew. */
+  /**
+   * The maximum number of tracked usages. Beyond it, the oldest are evicted and restart from zero.
+   */
   static final int USAGES_MAX = 10_000;
 
   private static final int SHOWN_MAX = 100;
 
-  /** As many are kept before those that are idle are looked for. */
+  /** The number of tracked usages below which idle ones are not evicted. */
   private static final int USAGES_MIN = 100;
 
   private static final QuotaType[] OF_CLIENTS = {
@@ -43,13 +46,16 @@ public final class QuotaManager implements MetadataListener {
     QuotaType.CONTROLLER_MUTATION_RATE
   };
 
-  /** Who shares a usage: by {@code user}, {@code client-id} or {@code ip}, or by the first two. */
+  /**
+   * Identifies the clients that share a usage: by {@code user}, {@code client-id}, both of these,
+   * or {@code ip}.
+   */
   private record Key(QuotaType type, Map<String, String> names) {}
 
   private final QuotaWindow window;
   private final QuotaWindow ofMutations;
 
-  /** Grows whenever somebody may have another limit or another usage. */
+  /** Incremented whenever a cached {@link ClientUsage} may have a stale limit or usage. */
   private volatile long generation;
 
   private volatile boolean isLimited;
@@ -61,15 +67,20 @@ public final class QuotaManager implements MetadataListener {
   private int roomUntil = USAGES_MIN;
 
   /**
-   * @param window of all rates but one
-   * @param ofMutations that of {@code controller_mutation_rate}
+   * Creates a manager without quotas.
+   *
+   * @param window the window of all rates except the controller mutation rate
+   * @param ofMutations the window of {@code controller_mutation_rate}
    */
   public QuotaManager(QuotaWindow window, QuotaWindow ofMutations) {
     this.window = window;
     this.ofMutations = ofMutations;
   }
 
-  /** Who was told that a quota is there can rely on it. */
+  /**
+   * Applies the quotas before the image is published, so that a quota is in effect by the time its
+   * change is acknowledged.
+   */
   @Override
   public void prepare(MetadataDelta delta, MetadataImage image) {
     onImage(delta, image);
@@ -80,8 +91,8 @@ public final class QuotaManager implements MetadataListener {
     limit(image.security().quotas());
   }
 
-  /** Has other quotas hold from now on; what was used of them counts. */
-  @SuppressWarnings("ReferenceEquality") // The same object as long as none was changed.
+  /** Replaces the quotas. Usage that was already recorded still counts. */
+  @SuppressWarnings("ReferenceEquality") // The map is the same instance until a quota changes.
   public synchronized void limit(PMap<QuotaEntity, PMap<String, Double>> newest) {
     if (newest != quotas) {
       quotas = newest;
@@ -94,15 +105,16 @@ public final class QuotaManager implements MetadataListener {
     }
   }
 
-  /** Whether anybody has a quota: one volatile read. */
+  /** Returns whether any quota is configured. This costs one volatile read. */
   public boolean isLimited() {
     return isLimited;
   }
 
   /**
-   * The quotas that hold for a client.
+   * Returns the quotas that apply to a client.
    *
-   * @param known what was returned before, to be used for as long as it holds; null at first
+   * @param known the previous result, which is reused if it is still valid, or null on the first
+   *     call
    */
   public ClientUsage usage(@Nullable ClientUsage known, String user, String clientId, long nowMs) {
     return known != null
@@ -113,7 +125,7 @@ public final class QuotaManager implements MetadataListener {
         : find(user, clientId, nowMs);
   }
 
-  /** Whether a client still has to wait, with the quotas as they are now. */
+  /** Returns whether a client is still throttled under the current quotas. */
   public boolean isOver(ClientUsage client, long nowMs) {
     return usage(client, client.user, client.clientId, nowMs).isOver(nowMs);
   }
@@ -138,10 +150,12 @@ public final class QuotaManager implements MetadataListener {
   }
 
   /**
-   * Counts a new connection.
+   * Records a new connection.
    *
-   * @param waitMsMax it is not counted if it would have to wait for longer, and is to be closed
-   * @return for how many milliseconds it has to wait before it is served; 0 while the limit is kept
+   * @param waitMsMax the maximum delay. A connection with a longer throttle time is not recorded
+   *     and must be closed.
+   * @return the number of milliseconds to delay the connection, or 0 if the address is within its
+   *     quota
    */
   public synchronized int connected(InetAddress address, int waitMsMax, long nowMs) {
     Double limit = ofAddresses.get(Optional.of(address));
@@ -160,7 +174,7 @@ public final class QuotaManager implements MetadataListener {
     return waitMs;
   }
 
-  /** The {@value #SHOWN_MAX} who have used most of their quotas, the first of them first. */
+  /** Returns the {@value #SHOWN_MAX} highest quota utilizations, in descending order. */
   public synchronized List<QuotaUse> mostUsed(long nowMs) {
     List<QuotaUse> uses = new ArrayList<>();
     usages.forEach((key, usage) -> {
@@ -173,7 +187,7 @@ public final class QuotaManager implements MetadataListener {
     return List.copyOf(uses.subList(0, Math.min(SHOWN_MAX, uses.size())));
   }
 
-  /** Usages that are kept. */
+  /** Returns the number of tracked usages. */
   synchronized int size() {
     return usages.size();
   }
@@ -194,7 +208,10 @@ public final class QuotaManager implements MetadataListener {
     return usage;
   }
 
-  /** Who is forgotten is looked up again by all, or two connections would count apart. */
+  /**
+   * Evicts usages if there are too many. All clients must then look theirs up again; otherwise two
+   * connections that share a quota would be counted separately.
+   */
   private synchronized void makeRoom(long nowMs) {
     if (usages.size() < roomUntil) {
       return;

@@ -2,22 +2,22 @@ package io.milena.quota;
 
 import java.util.Locale;
 
-/** What a quota limits, by Kafka's names. */
+/** The types of quota, with Kafka's names. */
 public enum QuotaType {
-  /** Bytes of Produce requests a second. */
+  /** The bytes of Produce requests per second. */
   PRODUCER_BYTE_RATE,
-  /** Bytes of answers to Fetch a second. */
+  /** The bytes of Fetch responses per second. */
   CONSUMER_BYTE_RATE,
-  /** Time of network threads; 100 is one thread that does nothing else (KIP-124). */
+  /** The percentage of network thread time; 100 is one fully used thread (KIP-124). */
   REQUEST_PERCENTAGE,
-  /** Partitions created and deleted a second (KIP-599). */
+  /** The partitions created or deleted per second (KIP-599). */
   CONTROLLER_MUTATION_RATE,
-  /** Connections of an IP address a second (KIP-612). */
+  /** The new connections per second from one IP address (KIP-612). */
   CONNECTION_CREATION_RATE;
 
   private final String key = name().toLowerCase(Locale.ROOT);
 
-  /** As in requests and tools. */
+  /** Returns the name that requests and tools use. */
   public String key() {
     return key;
   }

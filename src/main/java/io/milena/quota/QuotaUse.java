@@ -13,11 +13,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * How far somebody is with a quota at one node.
+ * The utilization of one quota on one node.
  *
- * @param quota its name, such as {@code producer_byte_rate}
- * @param names by {@code user}, {@code client-id} or {@code ip}
- * @param ratio of what is used to what is allowed
+ * @param quota the quota name, such as {@code producer_byte_rate}
+ * @param names the entity names by type: {@code user}, {@code client-id} or {@code ip}
+ * @param ratio the usage divided by the limit
  */
 public record QuotaUse(String quota, Map<String, String> names, double ratio) {
 
@@ -26,8 +26,9 @@ public record QuotaUse(String quota, Map<String, String> names, double ratio) {
   }
 
   /**
-   * As an answer to QUOTA_USES, version 0: number of uses (int32), and of each the quota (UTF), the
-   * ratio (float64), the number of names (int32) and their types and values (UTF each).
+   * Serializes a QUOTA_USES response, version 0. It consists of the number of entries (int32) and,
+   * for each, the quota name (UTF), the ratio (float64), the number of entity names (int32), and
+   * the type and value of each name (both UTF).
    */
   public static byte[] encode(List<QuotaUse> uses) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
@@ -49,9 +50,9 @@ public record QuotaUse(String quota, Map<String, String> names, double ratio) {
   }
 
   /**
-   * Reads {@link #encode}'s bytes.
+   * Deserializes the output of {@link #encode}.
    *
-   * @throws IOException where they are something else
+   * @throws IOException if the bytes are malformed
    */
   public static List<QuotaUse> decode(ByteBuffer body) throws IOException {
     byte[] bytes = new byte[body.remaining()];

@@ -5,14 +5,14 @@ import org.apache.kafka.common.metrics.MetricConfig;
 import org.apache.kafka.common.metrics.Quota;
 
 /**
- * Over which time a rate is measured.
+ * The time window over which a rate is measured.
  *
- * @param samples {@code quota.window.num}, 1 or more
- * @param sampleSeconds {@code quota.window.size.seconds}, 1 or more
+ * @param samples {@code quota.window.num}, at least 1
+ * @param sampleSeconds {@code quota.window.size.seconds}, at least 1
  */
 public record QuotaWindow(int samples, int sampleSeconds) {
 
-  /** Kafka's. */
+  /** Kafka's defaults. */
   public static final QuotaWindow DEFAULT = new QuotaWindow(11, 1);
 
   MetricConfig with(double limit) {

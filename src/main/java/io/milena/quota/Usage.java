@@ -7,9 +7,9 @@ import org.apache.kafka.common.metrics.stats.Rate;
 import org.apache.kafka.common.metrics.stats.TokenBucket;
 
 /**
- * What has been used of one quota lately, counted by Kafka's own code: as the rate over some
- * samples, or for mutations as a bucket of tokens, which holds what these samples allow together.
- * Time is monotonic, in milliseconds. Any thread.
+ * The recent usage of one quota, measured with Kafka's own classes. It is a sampled rate or, for
+ * controller mutations, a token bucket whose capacity is the allowance of the whole window. Times
+ * are monotonic and in milliseconds. This class is thread-safe.
  */
 final class Usage {
 
@@ -19,12 +19,15 @@ final class Usage {
   private MetricConfig config;
 
   /**
-   * When all that was borrowed is paid for, at the limit's rate: samples forget a large amount
-   * before.
+   * The time at which all borrowed usage is paid off at the quota's rate. It is tracked separately
+   * because a large amount drops out of the samples before it is paid off.
    */
   private double paidAtMs = Double.NEGATIVE_INFINITY;
 
-  /** The same, or later for what others have recorded. */
+  /**
+   * The end of the throttle time for borrowed usage. It is {@link #paidAtMs}, or later if other
+   * clients have recorded usage too.
+   */
   private long inDebtUntilMs = Long.MIN_VALUE;
 
   Usage(QuotaType type, QuotaWindow window, double limit, long nowMs) {
@@ -33,13 +36,13 @@ final class Usage {
     this.config = window.with(limit);
     if (type == QuotaType.CONTROLLER_MUTATION_RATE) {
       stat = new TokenBucket();
-      stat.record(config, -Double.MAX_VALUE, nowMs); // It begins full.
+      stat.record(config, -Double.MAX_VALUE, nowMs); // The bucket starts full.
     } else {
       stat = new Rate();
     }
   }
 
-  /** Another limit from now on; what was used counts. */
+  /** Changes the limit. Usage that was already recorded still counts. */
   synchronized void limit(double limit) {
     if (limit != config.quota().bound()) {
       config = window.with(limit);
@@ -49,13 +52,15 @@ final class Usage {
   }
 
   /**
-   * @param amount below 0 for what was not used after all
+   * Records usage.
+   *
+   * @param amount the amount used, or a negative value to undo an earlier call
    */
   synchronized void record(double amount, long nowMs) {
     stat.record(config, amount, nowMs);
   }
 
-  /** For how long nothing may be used until the limit is kept; 0 while it is. */
+  /** Returns the time until the usage is back within the limit, or 0 if it already is. */
   synchronized int throttleMs(long nowMs) {
     double limit = config.quota().bound();
     double measured = stat.measure(config, nowMs);
@@ -63,7 +68,7 @@ final class Usage {
         stat instanceof Rate rate
             ? (measured - limit) / limit * rate.windowSize(config, nowMs)
             : -measured / limit * TimeUnit.SECONDS.toMillis(1);
-    // As Kafka: a share of time is soon there again, and bytes are not.
+    // As in Kafka, the throttle time is capped at one sample for request time, but not for bytes.
     long most =
         type == QuotaType.REQUEST_PERCENTAGE
             ? TimeUnit.SECONDS.toMillis(window.sampleSeconds())
@@ -71,9 +76,7 @@ final class Usage {
     return (int) Math.clamp(Math.round(excessMs), 0, most);
   }
 
-  /**
-   * Records, and keeps in mind for how many milliseconds its user has to wait, which it returns.
-   */
+  /** Records usage, and remembers and returns the resulting throttle time in milliseconds. */
   synchronized int borrow(double amount, long nowMs) {
     record(amount, nowMs);
     long savedMsMax = TimeUnit.SECONDS.toMillis((window.samples() - 1L) * window.sampleSeconds());
@@ -88,7 +91,7 @@ final class Usage {
     return nowMs < inDebtUntilMs ? inDebtUntilMs - nowMs : 0;
   }
 
-  /** How much of what is allowed has been used: 1 at the limit. */
+  /** Returns the used fraction of the quota, which is 1 at the limit. */
   synchronized double ratio(long nowMs) {
     double limit = config.quota().bound();
     double measured = stat.measure(config, nowMs);
@@ -97,12 +100,12 @@ final class Usage {
         : 1 - measured / (limit * window.samples() * window.sampleSeconds());
   }
 
-  /** What the limit is for one sample. */
+  /** Returns the amount that the limit allows in one sample. */
   synchronized double ofSample() {
     return config.quota().bound() * window.sampleSeconds();
   }
 
-  /** Whether it is as if it had never been used. */
+  /** Returns whether no usage or throttle time remains, so that this instance can be evicted. */
   synchronized boolean isIdle(long nowMs) {
     return ratio(nowMs) <= 0 && debtMs(nowMs) == 0;
   }

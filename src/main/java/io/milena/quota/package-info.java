@@ -1,4 +1,7 @@
-/** Which quotas hold for whom, and what is used of them; the network asks before it answers. */
+/**
+ * Resolves client quotas and tracks their usage. The network layer checks them before it sends a
+ * response.
+ */
 @NullMarked
 package io.milena.quota;
 

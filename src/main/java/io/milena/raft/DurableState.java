@@ -4,16 +4,16 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The state that a server recovers from disk: the result of replaying every {@link Persist} that it made durable. The actor that persists the Raft log uses it as its event-sourced state. This class is not thread-safe.
+ * The state that a server recovers from disk: the result of replaying every {@link Persist} that it
+ * made durable. The actor that persists the Raft log uses it as its event-sourced state. This class
+ * is not thread-safe.
  */
 public final class DurableState {
   private HardState hardState;
   private Snapshot snapshot;
   private final ArrayList<Entry> entries;
 
-  /**
- * Creates a state from its stored parts. The entries must follow the snapshot without a gap.
- */
+  /** Creates a state from its stored parts. The entries must follow the snapshot without a gap. */
   public DurableState(HardState hardState, Snapshot snapshot, List<Entry> entries) {
     this.hardState = hardState;
     this.snapshot = snapshot;
@@ -30,9 +30,11 @@ public final class DurableState {
   }
 
   /**
- * Returns the initial state of a server.
- * @param membership the same membership on all voters of a new quorum, or {@link Membership#EMPTY} on a node that will be added to a running quorum
- */
+   * Returns the initial state of a server.
+   *
+   * @param membership the same membership on all voters of a new quorum, or {@link
+   *     Membership#EMPTY} on a node that will be added to a running quorum
+   */
   public static DurableState initial(Membership membership) {
     return new DurableState(HardState.INITIAL, Snapshot.bootstrap(membership), List.of());
   }
@@ -58,9 +60,7 @@ public final class DurableState {
     }
   }
 
-  /**
- * Returns a copy that is not affected by later changes to this state.
- */
+  /** Returns a copy that is not affected by later changes to this state. */
   public DurableState copy() {
     return new DurableState(hardState, snapshot, entries);
   }
@@ -73,9 +73,7 @@ public final class DurableState {
     return snapshot;
   }
 
-  /**
- * Returns a copy of the entries after the snapshot.
- */
+  /** Returns a copy of the entries after the snapshot. */
   public List<Entry> entries() {
     return List.copyOf(entries);
   }

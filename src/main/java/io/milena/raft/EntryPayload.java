@@ -4,9 +4,7 @@ import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import java.util.Arrays;
 
-/**
- * The content of a log entry.
- */
+/** The content of a log entry. */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "kind")
 @JsonSubTypes({
   @JsonSubTypes.Type(value = EntryPayload.EpochStart.class, name = "epochStart"),
@@ -15,14 +13,10 @@ import java.util.Arrays;
 })
 public sealed interface EntryPayload {
 
-  /**
- * The fixed part of an entry's size, which makes empty payloads count against limits too.
- */
+  /** The fixed part of an entry's size, which makes empty payloads count against limits too. */
   int OVERHEAD_BYTES = 24;
 
-  /**
- * Returns the approximate size of the payload in memory and on the wire.
- */
+  /** Returns the approximate size of the payload in memory and on the wire. */
   default int sizeBytes() {
     return switch (this) {
       case EpochStart _ -> OVERHEAD_BYTES;
@@ -35,14 +29,16 @@ public sealed interface EntryPayload {
   }
 
   /**
- * The first entry that every leader appends. Committing it commits all earlier entries (Raft, section 8).
- */
+   * The first entry that every leader appends. Committing it commits all earlier entries (Raft,
+   * section 8).
+   */
   record EpochStart() implements EntryPayload {}
 
   /**
- * A command for the state machine. It is opaque to Raft.
- * @param data the serialized command, which must not be modified afterwards
- */
+   * A command for the state machine. It is opaque to Raft.
+   *
+   * @param data the serialized command, which must not be modified afterwards
+   */
   @SuppressWarnings("ArrayRecordComponent") // bulk data, never modified
   record Command(byte[] data) implements EntryPayload {
     @Override
@@ -62,7 +58,8 @@ public sealed interface EntryPayload {
   }
 
   /**
- * The membership that is in effect from this entry on, whether or not the entry is committed (thesis, section 4.1).
- */
+   * The membership that is in effect from this entry on, whether or not the entry is committed
+   * (thesis, section 4.1).
+   */
   record MembershipChanged(Membership membership) implements EntryPayload {}
 }

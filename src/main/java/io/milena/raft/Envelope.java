@@ -1,6 +1,4 @@
 package io.milena.raft;
 
-/**
- * A message together with the ID of the node that it is addressed to.
- */
+/** A message together with the ID of the node that it is addressed to. */
 public record Envelope(int to, Message message) {}

@@ -6,13 +6,12 @@ import java.util.TreeSet;
 
 /**
  * The members of a Raft quorum. Both sets iterate in order of node ID.
+ *
  * @param voters the nodes whose majority elects leaders and commits entries
  * @param learners the nodes that replicate the log but do not count toward a majority
  */
 public record Membership(Set<Integer> voters, Set<Integer> learners) {
-  /**
- * The empty membership, which a node starts with if it will be added to a running quorum.
- */
+  /** The empty membership, which a node starts with if it will be added to a running quorum. */
   public static final Membership EMPTY = new Membership(Set.of(), Set.of());
 
   public Membership {
@@ -25,46 +24,39 @@ public record Membership(Set<Integer> voters, Set<Integer> learners) {
     }
   }
 
-  /**
- * Returns a membership with the given voters and no learners.
- */
+  /** Returns a membership with the given voters and no learners. */
   public static Membership ofVoters(Integer... voters) {
     return new Membership(Set.of(voters), Set.of());
   }
 
-  /**
- * Returns all voters and learners.
- */
+  /** Returns all voters and learners. */
   public Set<Integer> members() {
     var all = new TreeSet<>(voters);
     all.addAll(learners);
     return all;
   }
 
-  /**
- * Returns whether the node is a voter or a learner.
- */
+  /** Returns whether the node is a voter or a learner. */
   public boolean contains(int nodeId) {
     return voters.contains(nodeId) || learners.contains(nodeId);
   }
 
-  /**
- * Returns whether the given nodes include more than half of the voters.
- */
+  /** Returns whether the given nodes include more than half of the voters. */
   public boolean isQuorum(Collection<Integer> nodes) {
     return voters.stream().filter(nodes::contains).count() * 2 > voters.size();
   }
 
   /**
- * Returns whether the node is the only voter, and can therefore elect itself and commit alone.
- */
+   * Returns whether the node is the only voter, and can therefore elect itself and commit alone.
+   */
   public boolean isSoleVoter(int nodeId) {
     return voters.size() == 1 && voters.contains(nodeId);
   }
 
   /**
- * Returns the membership after a change. The result equals this membership if the change is already in effect.
- */
+   * Returns the membership after a change. The result equals this membership if the change is
+   * already in effect.
+   */
   public Membership with(MembershipChange change) {
     var newVoters = new TreeSet<>(voters);
     var newLearners = new TreeSet<>(learners);

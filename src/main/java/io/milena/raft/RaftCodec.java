@@ -8,7 +8,9 @@ import java.util.OptionalLong;
 import java.util.Set;
 
 /**
- * Serializes Raft messages and durable Raft state. The fields of a record are written in declaration order with {@link BytesWriter}. If a type has several variants, a byte that identifies the variant comes first.
+ * Serializes Raft messages and durable Raft state. The fields of a record are written in
+ * declaration order with {@link BytesWriter}. If a type has several variants, a byte that
+ * identifies the variant comes first.
  */
 public final class RaftCodec {
 
@@ -198,9 +200,7 @@ public final class RaftCodec {
     }
   }
 
-  /**
- * Writes the header that all messages share.
- */
+  /** Writes the header that all messages share. */
   private static void begin(BytesWriter out, int kind, int epoch) {
     out.u8(kind);
     out.number(epoch);

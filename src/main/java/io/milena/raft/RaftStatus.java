@@ -4,6 +4,7 @@ import java.util.Map;
 
 /**
  * A server's view of itself and its quorum, for diagnostics and for {@code DescribeQuorum}.
+ *
  * @param leaderId the leader of this epoch, or {@link HardState#NOBODY}
  * @param commitIndex the last index that the server knows to be committed
  * @param appliedIndex the last index that the server has passed to the state machine
@@ -27,9 +28,7 @@ public record RaftStatus(
     peers = Map.copyOf(peers);
   }
 
-  /**
- * The name of a role, without the role's state.
- */
+  /** The name of a role, without the role's state. */
   public enum RoleName {
     FOLLOWER,
     PRE_CANDIDATE,
@@ -38,10 +37,11 @@ public record RaftStatus(
   }
 
   /**
- * The leader's view of another member.
- * @param matchIndex the last index up to which the member's log matches the leader's
- * @param isActive whether the member has responded within the last election timeout
- * @param isInstallingSnapshot whether the member lags so far that it is being sent a snapshot
- */
+   * The leader's view of another member.
+   *
+   * @param matchIndex the last index up to which the member's log matches the leader's
+   * @param isActive whether the member has responded within the last election timeout
+   * @param isInstallingSnapshot whether the member lags so far that it is being sent a snapshot
+   */
   public record Peer(long matchIndex, boolean isActive, boolean isInstallingSnapshot) {}
 }

@@ -1,22 +1,16 @@
 package io.milena.raft;
 
-/**
- * The outcome of an {@link Input.ReadIndex}.
- */
+/** The outcome of an {@link Input.ReadIndex}. */
 public sealed interface ReadOutcome {
 
-  /**
- * Returns the ID of the read request.
- */
+  /** Returns the ID of the read request. */
   long readId();
 
   /**
- * All entries up to this index have been passed to the state machine, so the read can proceed.
- */
+   * All entries up to this index have been passed to the state machine, so the read can proceed.
+   */
   record Ready(long readId, long index) implements ReadOutcome {}
 
-  /**
- * No leader confirmed the read in time. The caller should retry.
- */
+  /** No leader confirmed the read in time. The caller should retry. */
   record Refused(long readId, int leaderId) implements ReadOutcome {}
 }

@@ -14,12 +14,15 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A transaction that has kept committed readers waiting for long.
+ * A transaction that has blocked {@code read_committed} consumers for a long time.
  *
- * @param producer as its coordinator knows it; null when none does
- * @param producerId with which it writes, in this {@code epoch}
- * @param sinceMs when it began; of one that hangs (KIP-664), the timestamp of its last batch
- * @param partitions whose last stable offset it holds back, by topic and number
+ * @param producer the producer as known to its coordinator, or null if no coordinator knows it
+ * @param producerId the producer ID that the transaction writes with
+ * @param epoch the producer epoch that the transaction writes with
+ * @param sinceMs the start time of the transaction or, for a hanging transaction (KIP-664), the
+ *     timestamp of its last batch
+ * @param partitions the partitions whose last stable offset it holds back, sorted by topic and
+ *     index
  */
 public record LongTransaction(
     @Nullable Producer producer,
@@ -29,12 +32,15 @@ public record LongTransaction(
     List<TopicPartition> partitions) {
 
   /**
-   * Shorter ones are no news. Kafka Streams commits every 100 ms and most producers within seconds;
-   * the default time-out, 60 s, would be too late for somebody who looks for what readers wait for.
+   * The minimum age of a reported transaction. Kafka Streams commits every 100 ms, and most
+   * producers within seconds. The default transaction timeout of 60 s would be too late for an
+   * operator who is investigating blocked consumers.
    */
   static final long OPEN_MS_MIN = 10_000;
 
-  /** Of so many transactions, and partitions of each, people are told the names. */
+  /**
+   * The maximum number of transactions, and of partitions per transaction, that are shown by name.
+   */
   public static final int SHOWN_MAX = 10;
 
   public LongTransaction {
@@ -42,9 +48,9 @@ public record LongTransaction(
   }
 
   /**
-   * Finds them in what all nodes say.
+   * Finds the long transactions in the reports of all nodes.
    *
-   * @return those that are open for longest first
+   * @return the transactions, oldest first
    */
   public static List<LongTransaction> find(Collection<ProducerReport> reports) {
     Map<Long, Producer> producers = new HashMap<>();
@@ -89,27 +95,33 @@ public record LongTransaction(
             .toList());
   }
 
-  /** Whether no coordinator that answers knows of the transaction, so that nobody ends it. */
+  /**
+   * Returns whether no reachable coordinator knows of the transaction, in which case nothing will
+   * end it.
+   */
   public boolean isHanging() {
     return producer == null || !producer.isOpen();
   }
 
-  /** Null when no coordinator knows the producer. */
+  /** Returns the transactional ID, or null if no coordinator knows the producer. */
   public @Nullable String transactionalId() {
     return producer == null ? null : producer.transactionalId();
   }
 
-  /** Who uses the transactional id, if that is known. */
+  /** Returns the client that uses the transactional ID, or null if it is unknown. */
   public @Nullable Client client() {
     return producer == null ? null : producer.client();
   }
 
-  /** Names of the first {@value #SHOWN_MAX} partitions. */
+  /** Returns the names of the first {@value #SHOWN_MAX} partitions. */
   public List<String> firstPartitions() {
     return partitions.stream().limit(SHOWN_MAX).map(TopicPartition::toString).toList();
   }
 
-  /** What it does, whose it is, and when or how it ends. */
+  /**
+   * Returns a human-readable description of what the transaction blocks, which producer owns it,
+   * and when or how it will end.
+   */
   public String reason() {
     int more = partitions.size() - SHOWN_MAX;
     return "consumers with isolation.level=read_committed wait in %s%s for producer %d in epoch %d%s%s, %s"
@@ -126,14 +138,14 @@ public record LongTransaction(
   private String end() {
     Instant since = Instant.ofEpochMilli(sinceMs);
     if (producer == null || !producer.isOpen()) {
-      return "which last wrote at %s; no coordinator that answers knows of its transaction: 'bin/milena transactions abort %s %d --producer %d' ends it"
+      return "which last wrote at %s; no reachable coordinator knows of its transaction: abort it with 'bin/milena transactions abort %s %d --producer %d'"
           .formatted(
               since, partitions.getFirst().topic(), partitions.getFirst().partition(), producerId);
     }
     return "whose transaction began at "
         + since
         + (producer.state().isPrepared()
-            ? " and is decided: not all of its partitions could be told yet"
-            : " and is aborted at " + since.plusMillis(producer.timeoutMs()));
+            ? " and is decided, but its markers have not been written to all partitions yet"
+            : " and will be aborted at " + since.plusMillis(producer.timeoutMs()));
   }
 }

@@ -5,10 +5,10 @@ import java.util.Set;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * Partitions are to be told how a transaction ended. Done when the marker is in all of them that
- * there still are.
+ * The task of writing a transaction's commit or abort markers. It completes when every partition
+ * that still exists has the marker.
  *
- * @param version of transactions that the producer speaks
+ * @param version the producer's transaction version
  * @param requiresSync whether the partitions must flush the markers
  */
 public record Markers(

@@ -13,22 +13,25 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one node knows of transactional producers.
+ * One node's report on transactional producers.
  *
- * @param nowMs the node's wall clock, which its other times are to be compared with
- * @param producers that it coordinates, if they have a transaction open or their client is known
- * @param heldBack partitions that it leads, and whose last stable offset stands still
+ * @param nowMs the node's wall-clock time, which the other times in the report must be compared
+ *     with
+ * @param producers the producers that the node coordinates and that have an open transaction or a
+ *     known client
+ * @param heldBack the partitions that the node leads and whose last stable offset is stalled
  */
 public record ProducerReport(long nowMs, List<Producer> producers, List<HeldBack> heldBack) {
 
   private static final long NOT_OPEN = -1;
 
   /**
-   * A transactional id and its producer.
+   * A transactional ID and its producer.
    *
-   * @param sinceMs when the transaction began that is open or being ended; -1 without one
-   * @param timeoutMs after which an open transaction is aborted
-   * @param client null when the coordinator has not heard it yet
+   * @param sinceMs the start time of the transaction that is open or completing, or -1 if there is
+   *     none
+   * @param timeoutMs the time after which an open transaction is aborted
+   * @param client the client, or null if the coordinator has not received a request from it yet
    */
   public record Producer(
       String transactionalId,
@@ -38,7 +41,7 @@ public record ProducerReport(long nowMs, List<Producer> producers, List<HeldBack
       int timeoutMs,
       @Nullable Client client) {
 
-    /** Of what the coordinator has stored. */
+    /** Creates an instance from the coordinator's stored state. */
     public static Producer of(TransactionRecord.Stored stored, @Nullable Client client) {
       TransactionMetadata it = stored.metadata();
       return new Producer(
@@ -50,17 +53,17 @@ public record ProducerReport(long nowMs, List<Producer> producers, List<HeldBack
           client);
     }
 
-    /** Whether a transaction is open, or being ended. */
+    /** Returns whether a transaction is open or completing. */
     public boolean isOpen() {
       return sinceMs != NOT_OPEN;
     }
   }
 
   /**
-   * Who uses a transactional id.
+   * The client that uses a transactional ID.
    *
-   * @param id the client's own name for itself; empty when it gave none
-   * @param host address that it connects from
+   * @param id the client ID, or empty if the client sent none
+   * @param host the address that the client connects from
    */
   public record Client(String id, String host) {
     @Override
@@ -70,11 +73,11 @@ public record ProducerReport(long nowMs, List<Producer> producers, List<HeldBack
   }
 
   /**
-   * A partition in which committed readers wait for the end of a transaction.
+   * A partition in which {@code read_committed} consumers are waiting for a transaction to end.
    *
-   * @param producerId whose transaction is the first open one there
-   * @param epoch in which it writes
-   * @param lastTimestampMs of its newest batch there
+   * @param producerId the producer of the oldest open transaction in the partition
+   * @param epoch the epoch of that producer
+   * @param lastTimestampMs the timestamp of that producer's latest batch in the partition
    */
   public record HeldBack(
       TopicPartition partition, long producerId, short epoch, long lastTimestampMs) {}
@@ -85,11 +88,16 @@ public record ProducerReport(long nowMs, List<Producer> producers, List<HeldBack
   }
 
   /**
-   * As an answer to PRODUCER_REPORT, version 0: the time (int64); number of producers (int32), and
-   * of each transactional id (UTF), producer id (int64), state (int8), since when (int64), time-out
-   * (int32), whether the client is known (boolean) and if so its id and host (UTF); number of
-   * partitions (int32), and of each topic (UTF), partition (int32), producer id (int64), epoch
-   * (int16), last timestamp (int64).
+   * Serializes this report as a PRODUCER_REPORT response, version 0. The fields are:
+   *
+   * <ol>
+   *   <li>the time (int64);
+   *   <li>the number of producers (int32) and, for each, the transactional ID (UTF), producer ID
+   *       (int64), state (int8), start time (int64), timeout (int32), whether the client is known
+   *       (boolean) and, if so, its ID and host (UTF);
+   *   <li>the number of partitions (int32) and, for each, the topic (UTF), partition (int32),
+   *       producer ID (int64), epoch (int16) and last timestamp (int64).
+   * </ol>
    */
   public byte[] encode() {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
@@ -128,9 +136,9 @@ public record ProducerReport(long nowMs, List<Producer> producers, List<HeldBack
   }
 
   /**
-   * Reads {@link #encode}'s bytes.
+   * Deserializes the output of {@link #encode}.
    *
-   * @throws IOException where they are something else
+   * @throws IOException if the bytes are malformed
    */
   public static ProducerReport decode(ByteBuffer body) throws IOException {
     byte[] bytes = new byte[body.remaining()];

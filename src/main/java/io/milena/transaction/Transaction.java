@@ -17,11 +17,12 @@ import org.apache.kafka.common.protocol.Message;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One transactional id and its producer's transaction, if there is one.
+ * The state machine of one transactional ID and its producer's current transaction, if any.
  *
- * <p>A transaction is decided when its decision is replicated: partitions are told only after that.
- * Requests that Kafka answers with CONCURRENT_TRANSACTIONS, because the last transaction is still
- * being ended, wait for that here for a moment: clients would back off for longer than it takes.
+ * <p>The outcome of a transaction is final once the decision is replicated, and markers are written
+ * only after that. Kafka rejects a request with CONCURRENT_TRANSACTIONS while the previous
+ * transaction is still completing. Here such a request waits briefly instead, because the client's
+ * backoff would take longer than the completion.
  *
  * <p>A transaction is <em>durable</em> if it includes a topic with {@code durability=fsync}. Its
  * state, its markers and the offsets that it commits are then flushed by all in-sync replicas, so
@@ -29,15 +30,16 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Transaction implements Coordinated {
 
-  /** Requests that wait for the last transaction to end, at most; others are told to come again. */
+  /**
+   * The maximum number of requests that wait for the previous transaction to complete. Further ones
+   * are rejected with CONCURRENT_TRANSACTIONS.
+   */
   static final int WAITING_MAX = 100;
 
-  /** How long they wait; then they are told to come again. */
+  /** The maximum time that a request waits before it is rejected with CONCURRENT_TRANSACTIONS. */
   static final long WAIT_MS_MAX = 500;
 
-  /**
-   * A write that failed, and that nobody but this id itself asked for, is tried again after this.
-   */
+  /** The delay before retrying a failed write that the coordinator itself initiated. */
   static final long RETRY_MS = 100;
 
   private static final long NEVER = Long.MAX_VALUE;
@@ -45,10 +47,11 @@ public final class Transaction implements Coordinated {
   private record Waiting(long requestId, TransactionRequest<?> request, long untilMs) {}
 
   /**
-   * A write under way.
+   * A write in flight.
    *
-   * @param next what is stored once it is done; null to forget the id
-   * @param request that is answered then, and {@code answer} its answer; null if nobody waits
+   * @param next the state being written, or null to delete the transactional ID
+   * @param request the request that is waiting for the write, or null if there is none
+   * @param answer the response to send if the write succeeds, or null if no request is waiting
    */
   private record Write(
       long appendId,
@@ -62,16 +65,19 @@ public final class Transaction implements Coordinated {
   private final FsyncTopics fsyncTopics;
   private final ArrayDeque<Waiting> waiting = new ArrayDeque<>(0);
 
-  /** As the log has it; null for an id of which nothing is known. */
+  /** The state in the log, or null if the transactional ID is unknown. */
   private @Nullable TransactionMetadata stored;
 
   private @Nullable Write write;
   private long nextAppendId;
 
-  /** What is stored may still be lost: it was written, but not replicated in time. */
+  /**
+   * Whether the stored state could still be lost, because it was appended but not replicated in
+   * time.
+   */
   private boolean isUncertain;
 
-  /** Partitions are being told how the transaction ended; or all have been. */
+  /** The markers that are being written or have been written, or null if there are none. */
   private @Nullable Markers markers;
 
   private boolean markersWritten;
@@ -82,7 +88,7 @@ public final class Transaction implements Coordinated {
    */
   private boolean previousIncludedFsyncTopic;
 
-  /** Monotonic times; {@link #NEVER} for none. */
+  /** The deadlines are monotonic times, or {@link #NEVER} if not set. */
   private long retryAtMs = NEVER;
 
   private long abortAtMs = NEVER;
@@ -130,7 +136,7 @@ public final class Transaction implements Coordinated {
     return stored;
   }
 
-  /** A {@link TransactionRecord.Stored}. */
+  /** Returns the state as a {@link TransactionRecord.Stored}. */
   @Override
   public Optional<?> listed() {
     return Optional.ofNullable(stored)
@@ -163,7 +169,7 @@ public final class Transaction implements Coordinated {
     Effects out = new Effects();
     Write done = write;
     if (done == null || done.appendId() != appendId) {
-      throw new IllegalStateException("append " + appendId + " is not under way");
+      throw new IllegalStateException("append " + appendId + " is not in flight");
     }
     write = null;
     if (WriteErrors.isInLog(error)) {
@@ -245,7 +251,7 @@ public final class Transaction implements Coordinated {
         && !it.partitions().stream().allMatch(each -> fsyncTopics.contains(each.topic()));
   }
 
-  // ---- what happens by itself
+  // ---- timers and tasks
 
   @Override
   public Effects onTimer(Moment now) {
@@ -264,7 +270,9 @@ public final class Transaction implements Coordinated {
     return out;
   }
 
-  /** Takes the next step of a transaction that is ending, then serves who waited for it. */
+  /**
+   * Takes the next step of a transaction that is completing, and then handles the waiting requests.
+   */
   private void goOn(Moment now, Effects out) {
     TransactionMetadata it = stored;
     if (now.monotonicMs() >= retryAtMs) {
@@ -272,7 +280,7 @@ public final class Transaction implements Coordinated {
     }
     if (write == null && it != null && retryAtMs == NEVER) {
       if (isUncertain) {
-        write(it, out); // Once this is replicated, so is what came before it.
+        write(it, out); // Once this write is replicated, so are the earlier ones.
       } else if (it.state().isPrepared()) {
         tellPartitions(it, now, out);
       } else if (now.monotonicMs() >= abortAtMs) {
@@ -337,7 +345,7 @@ public final class Transaction implements Coordinated {
 
   @Override
   public boolean isConcernedBy(Notice notice) {
-    return false; // Whoever tells partitions finds out which there are.
+    return false; // The marker writer detects deleted partitions itself.
   }
 
   @Override
@@ -361,7 +369,10 @@ public final class Transaction implements Coordinated {
     return out;
   }
 
-  /** Serves a request; false when it has to wait for a write, or for a transaction to end. */
+  /**
+   * Handles a request, or returns false if it must wait for a write or for a transaction to
+   * complete.
+   */
   private boolean serve(long requestId, TransactionRequest<?> request, Moment now, Effects out) {
     if (request instanceof TransactionRequest.Describe describe) {
       out.reply(requestId, TransactionRules.describe(stored, describe));
@@ -406,7 +417,8 @@ public final class Transaction implements Coordinated {
           TransactionRules.initProducer(stored, it, config.timeoutMaxMs(), nowMs);
       case TransactionRequest.AddPartitions it -> TransactionRules.addPartitions(stored, it, nowMs);
       case TransactionRequest.End it -> TransactionRules.end(stored, it, nowMs);
-      case TransactionRequest.Describe _ -> throw new IllegalStateException("needs no decision");
+      case TransactionRequest.Describe _ ->
+          throw new IllegalStateException("a describe request changes no state");
     };
   }
 }

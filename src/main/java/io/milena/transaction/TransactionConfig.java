@@ -1,15 +1,16 @@
 package io.milena.transaction;
 
 /**
- * What an operator may set of the transaction coordinator, under Kafka's names.
+ * The configuration of the transaction coordinator. The settings have Kafka's names.
  *
- * @param timeoutMaxMs {@code transaction.max.timeout.ms}: longest time a producer may ask for
- * @param idExpirationMs {@code transactional.id.expiration.ms}: how long an id that is not used is
- *     remembered
+ * @param timeoutMaxMs {@code transaction.max.timeout.ms}: the maximum transaction timeout that a
+ *     producer may request
+ * @param idExpirationMs {@code transactional.id.expiration.ms}: how long an unused transactional ID
+ *     is retained
  * @param idExpiryIntervalMs {@code transaction.remove.expired.transaction.cleanup.interval.ms}
  * @param topicPartitions {@code transaction.state.log.num.partitions}
- * @param topicReplicationFactor {@code transaction.state.log.replication.factor}, lowered to the
- *     number of nodes there are
+ * @param topicReplicationFactor {@code transaction.state.log.replication.factor}, which is capped
+ *     at the number of nodes
  * @param topicMinInSyncReplicas {@code transaction.state.log.min.isr}
  * @param topicSegmentBytes {@code transaction.state.log.segment.bytes}
  */

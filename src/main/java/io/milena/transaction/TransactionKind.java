@@ -14,11 +14,11 @@ import org.apache.kafka.common.internals.Topic;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Transactional ids, kept in {@code __transaction_state}.
+ * The coordinator type for transactional IDs, which are stored in {@code __transaction_state}.
  *
  * @param fsyncTopics the topics that make a transaction durable
- * @param markers tells partitions how a transaction ended, given the coordinator's epoch: see
- *     {@link CoordinatorKind#run}
+ * @param markers writes a transaction's markers with the given coordinator epoch; see {@link
+ *     CoordinatorKind#run}
  */
 public record TransactionKind(
     TransactionConfig config,
@@ -26,7 +26,7 @@ public record TransactionKind(
     BiFunction<Markers, Integer, CompletableFuture<Void>> markers)
     implements CoordinatorKind {
 
-  /** How long a write may wait for the in-sync replicas; then it is tried again. */
+  /** How long a write may wait for the in-sync replicas before it is retried. */
   private static final int WRITE_TIMEOUT_MS = 5_000;
 
   @Override

@@ -5,21 +5,23 @@ import java.util.Set;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * What is stored of a transactional id.
+ * The stored state of a transactional ID.
  *
- * @param producerId that the producer has, or had when the transaction was decided
- * @param previousProducerId of the last transaction, before its epochs were used up; or -1
- * @param nextProducerId that the producer goes on with once the transaction is over, as the epochs
- *     of this one are used up; or -1
- * @param producerEpoch epoch of that id. Once a transaction is decided, the one of its markers,
- *     which is newer than the producer's, where that is told its new epoch (transaction version 2)
- * @param lastProducerEpoch the epoch before that, by which a repeated request is known; or -1. Not
- *     stored
- * @param timeoutMs how long a transaction may last
- * @param partitions of the transaction; empty once it is over
- * @param startTimestampMs when the transaction began; -1 without one
- * @param updateTimestampMs when this was written
- * @param version of transactions that the producer speaks: 0, or 2 (KIP-890)
+ * @param producerId the current producer ID, or the one in use when the transaction was decided
+ * @param previousProducerId the producer ID of the previous transaction, before its epochs were
+ *     exhausted, or -1
+ * @param nextProducerId the producer ID to use after this transaction because the epochs of the
+ *     current one are exhausted, or -1
+ * @param producerEpoch the epoch of the producer ID. Once a transaction is decided, this is the
+ *     epoch of its markers, which with transaction version 2 is the bumped epoch that is returned
+ *     to the producer.
+ * @param lastProducerEpoch the previous epoch, which identifies a retried request, or -1. It is not
+ *     stored.
+ * @param timeoutMs the transaction timeout
+ * @param partitions the partitions in the transaction; empty once it is complete
+ * @param startTimestampMs the start time of the transaction, or -1 if there is none
+ * @param updateTimestampMs the time at which this state was written
+ * @param version the producer's transaction version: 0, or 2 (KIP-890)
  */
 public record TransactionMetadata(
     long producerId,
@@ -38,10 +40,10 @@ public record TransactionMetadata(
   static final short NO_EPOCH = -1;
   static final long NO_TIMESTAMP = -1;
 
-  /** The last epoch that a producer gets: one more is left to fence it with. */
+  /** The highest epoch that is given to a producer. One more epoch is reserved for fencing it. */
   static final short EPOCH_MAX = Short.MAX_VALUE - 1;
 
-  /** Of a producer that has just got its id. */
+  /** Returns the state for a newly assigned producer ID. */
   static TransactionMetadata begin(
       long producerId, short lastEpoch, long previousProducerId, int timeoutMs, long nowMs) {
     return new TransactionMetadata(
@@ -62,7 +64,7 @@ public record TransactionMetadata(
     return TransactionRequest.isLastEpoch(producerEpoch);
   }
 
-  /** A producer takes over in this epoch. */
+  /** Returns the state after a producer has been initialized with the given epoch. */
   TransactionMetadata withEpoch(short epoch, short lastEpoch, int newTimeoutMs, long nowMs) {
     return new TransactionMetadata(
         producerId,
@@ -78,7 +80,7 @@ public record TransactionMetadata(
         version);
   }
 
-  /** More partitions take part; the first ones begin the transaction. */
+  /** Returns the state after adding partitions. The first partitions begin the transaction. */
   TransactionMetadata withPartitions(Set<TopicPartition> added, short newVersion, long nowMs) {
     boolean begins = state != TransactionState.ONGOING;
     Set<TopicPartition> all = new LinkedHashSet<>(begins ? Set.of() : partitions);
@@ -98,12 +100,12 @@ public record TransactionMetadata(
   }
 
   /**
-   * The transaction is decided.
+   * Returns the state after the decision to commit or abort.
    *
-   * @param markerEpoch with which its partitions are told; newer than the producer's where that is
-   *     fenced, or goes on in it
-   * @param lastEpoch by which a repeated request will be known, or -1
-   * @param nextId that the producer goes on with, or -1 for the same
+   * @param markerEpoch the producer epoch of the markers. It is higher than the producer's epoch if
+   *     the producer is being fenced or will continue with the bumped epoch.
+   * @param lastEpoch the epoch that identifies a retried request, or -1
+   * @param nextId the producer ID to use after this transaction, or -1 to use the same one
    */
   TransactionMetadata decided(
       boolean committed,
@@ -126,7 +128,7 @@ public record TransactionMetadata(
         newVersion);
   }
 
-  /** All partitions have been told how the transaction ended. */
+  /** Returns the state after the markers have been written to all partitions. */
   TransactionMetadata completed(long nowMs) {
     boolean rotated = nextProducerId != NO_PRODUCER_ID;
     return new TransactionMetadata(

@@ -5,7 +5,7 @@ import io.milena.coordinator.CoordinatorRecord;
 /** A record of {@code __transaction_state}. */
 public sealed interface TransactionRecord extends CoordinatorRecord {
 
-  /** The transactional id the record is about. */
+  /** Returns the transactional ID that the record belongs to. */
   String transactionalId();
 
   @Override
@@ -13,19 +13,23 @@ public sealed interface TransactionRecord extends CoordinatorRecord {
     return transactionalId();
   }
 
-  /** A transactional id does something else than before. */
+  /** The new state of a transactional ID. */
   record Stored(String transactionalId, TransactionMetadata metadata)
       implements TransactionRecord {}
 
-  /** A transactional id was not used for long and is forgotten (a tombstone). */
+  /** A transactional ID has expired (a tombstone). */
   record Forgotten(String transactionalId) implements TransactionRecord {}
 
-  /** A record of a type or version that this release does not know: left alone, as Kafka does. */
+  /** A record whose type or version this release does not know. It is ignored, as in Kafka. */
   record Unknown(String transactionalId, short keyVersion, short valueVersion)
       implements TransactionRecord {
     @Override
     public String unknown() {
-      return "a record of type " + keyVersion + " in version " + valueVersion;
+      return "a record of unknown type or version (type "
+          + keyVersion
+          + ", version "
+          + valueVersion
+          + ")";
     }
   }
 }

@@ -14,8 +14,8 @@ import org.apache.kafka.common.protocol.Readable;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Kafka's formats of the records of {@code __transaction_state}. Written is version 1; read is
- * every version there has been.
+ * Serializes the records of {@code __transaction_state} in Kafka's formats. It writes version 1 and
+ * reads all earlier versions too.
  *
  * <pre>
  * key    int16 type 0, transactional id string
@@ -36,12 +36,12 @@ public final class TransactionRecordCodec {
 
   private TransactionRecordCodec() {}
 
-  /** The key of a record. */
+  /** Serializes the key of a record. */
   public static ByteBuffer encodeKey(TransactionRecord record) {
     return new RecordWriter().int16(KEY_TYPE).string(record.transactionalId()).toBuffer();
   }
 
-  /** The value of a record; null for a tombstone. */
+  /** Serializes the value of a record, or returns null for a tombstone. */
   public static @Nullable ByteBuffer encodeValue(TransactionRecord record) {
     return switch (record) {
       case TransactionRecord.Stored stored -> value(stored.metadata());
@@ -82,7 +82,7 @@ public final class TransactionRecordCodec {
     });
   }
 
-  /** Those that differ from their defaults, by their number. */
+  /** Writes the tagged fields that differ from their defaults, in tag order. */
   private static RecordWriter tags(RecordWriter out, TransactionMetadata it) {
     boolean hasPrevious = it.previousProducerId() != TransactionMetadata.NO_PRODUCER_ID;
     boolean hasNext = it.nextProducerId() != TransactionMetadata.NO_PRODUCER_ID;
@@ -101,10 +101,10 @@ public final class TransactionRecordCodec {
   }
 
   /**
-   * Reads a record.
+   * Deserializes a record.
    *
-   * @param value null for a tombstone
-   * @throws RuntimeException when the bytes are not what their version says
+   * @param value the value, or null for a tombstone
+   * @throws RuntimeException if the bytes do not match the format of their version
    */
   public static TransactionRecord decode(ByteBuffer key, @Nullable ByteBuffer value) {
     Readable keyIn = new ByteBufferAccessor(key.duplicate());
@@ -182,7 +182,8 @@ public final class TransactionRecordCodec {
   private static int readCount(Readable in, boolean flexible) {
     int count = flexible ? in.readUnsignedVarint() - 1 : in.readInt();
     if (count > in.remaining()) {
-      throw new IllegalArgumentException("a transaction claims " + count + " partitions");
+      throw new IllegalArgumentException(
+          "invalid partition count in transaction metadata: " + count);
     }
     return count;
   }

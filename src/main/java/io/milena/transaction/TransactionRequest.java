@@ -15,13 +15,13 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.protocol.Message;
 
 /**
- * Something that is asked of one transactional id.
+ * A request for one transactional ID.
  *
- * @param <A> the response, or the part of it that is about this id
+ * @param <A> the type of the response, or of the part of the response that concerns this ID
  */
 public sealed interface TransactionRequest<A extends Message> extends CoordinatorRequest<A> {
 
-  /** The transactional id that is asked. */
+  /** Returns the target transactional ID. */
   String transactionalId();
 
   @Override
@@ -29,16 +29,18 @@ public sealed interface TransactionRequest<A extends Message> extends Coordinato
     return transactionalId();
   }
 
-  /** Whether a producer in this epoch needs another id for its next one. */
+  /**
+   * Returns whether the epoch is exhausted, so that the next epoch bump requires a new producer ID.
+   */
   static boolean isLastEpoch(short epoch) {
     return epoch >= TransactionMetadata.EPOCH_MAX;
   }
 
   /**
-   * A producer begins with the id, or goes on after an error (KIP-360): whoever used it before is
-   * fenced.
+   * An InitProducerId request, which a producer sends when it starts or recovers from an error
+   * (KIP-360). It fences the previous producer of the transactional ID.
    *
-   * @param spareProducerId that nobody has, should one be needed
+   * @param spareProducerId an unused producer ID, in case a new one is needed
    */
   record InitProducer(InitProducerIdRequestData data, long spareProducerId)
       implements TransactionRequest<InitProducerIdResponseData> {
@@ -48,7 +50,7 @@ public sealed interface TransactionRequest<A extends Message> extends Coordinato
       return data.transactionalId();
     }
 
-    /** Whether the producer says who it was. */
+    /** Returns whether the request contains the producer's current ID and epoch. */
     boolean isKnown() {
       return data.producerId() != TransactionMetadata.NO_PRODUCER_ID;
     }
@@ -67,10 +69,12 @@ public sealed interface TransactionRequest<A extends Message> extends Coordinato
   }
 
   /**
-   * Partitions take part in the producer's transaction, or are to be found there.
+   * An AddPartitionsToTxn request, which adds partitions to the producer's transaction or verifies
+   * that they are part of it.
    *
-   * @param verifyOnly whether they must be part of it already (KIP-890, for older clients)
-   * @param version of transactions that the client speaks, 0 or 2
+   * @param verifyOnly whether only to verify that the partitions were already added (KIP-890, for
+   *     older clients)
+   * @param version the client's transaction version, 0 or 2
    */
   record AddPartitions(
       String transactionalId,
@@ -107,10 +111,12 @@ public sealed interface TransactionRequest<A extends Message> extends Coordinato
   }
 
   /**
-   * The producer's transaction is to count, or not.
+   * An EndTxn request, which commits or aborts the producer's transaction.
    *
-   * @param version of transactions that the client speaks: with 2 it is told a new epoch
-   * @param spareProducerId that nobody has, where the producer's epochs are used up; else -1
+   * @param version the client's transaction version. With version 2, the response contains a new
+   *     epoch.
+   * @param spareProducerId an unused producer ID if the producer's epochs are exhausted, and
+   *     otherwise -1
    */
   record End(EndTxnRequestData data, short version, long spareProducerId)
       implements TransactionRequest<EndTxnResponseData> {
@@ -129,14 +135,17 @@ public sealed interface TransactionRequest<A extends Message> extends Coordinato
       return new EndTxnResponseData().setErrorCode(error.code());
     }
 
-    /** The producer goes on with this id and epoch. */
+    /**
+     * Returns a successful response. With transaction version 2, it contains the producer ID and
+     * epoch to use next.
+     */
     EndTxnResponseData answer(long producerId, short epoch) {
       EndTxnResponseData answer = new EndTxnResponseData();
       return bumpsEpoch() ? answer.setProducerId(producerId).setProducerEpoch(epoch) : answer;
     }
   }
 
-  /** Shows what the id is doing. */
+  /** A DescribeTransactions request for one transactional ID. */
   record Describe(String transactionalId)
       implements TransactionRequest<DescribeTransactionsResponseData.TransactionState> {
 

@@ -13,28 +13,28 @@ import org.apache.kafka.common.protocol.Message;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a request to a transactional id comes to, given what is stored of it (null for nothing).
- * Pure functions, with Kafka's errors.
+ * Pure functions that decide the outcome of a request from the stored state of its transactional
+ * ID, which is null for an unknown ID. They return the same errors as Kafka.
  */
 final class TransactionRules {
 
   private TransactionRules() {}
 
-  /** What follows from a request. */
+  /** The action to take for a request. */
   sealed interface Verdict {
 
-    /** It is answered. */
+    /** Respond immediately. */
     record Answer(Message response) implements Verdict {}
 
-    /** It is answered once this is stored. */
+    /** Store the next state, and then respond. */
     record Store(TransactionMetadata next, Message response) implements Verdict {}
 
-    /** It is looked at again when the last transaction has ended. */
+    /** Evaluate the request again when the previous transaction has completed. */
     enum Wait implements Verdict {
       INSTANCE
     }
 
-    /** The same; and this has to be stored first, for the transaction to end. */
+    /** Store the next state to end the ongoing transaction, and then wait as for {@link Wait}. */
     record EndFirst(TransactionMetadata next) implements Verdict {}
   }
 
@@ -42,7 +42,7 @@ final class TransactionRules {
     return new Verdict.Answer(request.refusal(error));
   }
 
-  // ---- producers
+  // ---- InitProducerId
 
   static Verdict initProducer(
       @Nullable TransactionMetadata it,
@@ -70,8 +70,9 @@ final class TransactionRules {
   }
 
   /**
-   * Whether a producer says that it was one that has been replaced (KIP-360). Who has an open
-   * transaction knows its epoch: a request with an older one must not end it.
+   * Returns whether the producer ID and epoch in the request belong to a producer that has been
+   * replaced (KIP-360). A producer with an open transaction knows its current epoch, so a request
+   * with an older epoch must not abort that transaction.
    */
   private static boolean isReplaced(TransactionMetadata it, InitProducerIdRequestData producer) {
     if (it.state() == TransactionState.ONGOING) {
@@ -93,7 +94,8 @@ final class TransactionRules {
       return refuse(request, Errors.PRODUCER_FENCED);
     }
     if (isNext && epoch <= EPOCH_MAX) {
-      // Its transaction took too long, or an answer got lost: nobody else has the epoch since then.
+      // The producer's transaction timed out, or a response was lost. No other producer has been
+      // given the current epoch since then.
       return begun(it.withEpoch(epoch, lastEpoch, timeoutMs, nowMs));
     }
     return begun(
@@ -111,17 +113,17 @@ final class TransactionRules {
   }
 
   /**
-   * Aborts the transaction of a producer that took too long, or that another one replaces. It is
-   * stored as if the producer had asked for it: that may do so yet, and goes on in the next epoch
-   * unless it has been replaced. Its partitions are told in that epoch, as in version 2, which an
-   * older client does not speak.
+   * Returns the state that aborts the transaction of a producer that has timed out or is being
+   * replaced. The abort is stored as if the producer had requested it. The producer may still do
+   * so, and then continues with the next epoch unless it has been replaced. The markers carry that
+   * next epoch, as in transaction version 2, even if the client is older.
    */
   static TransactionMetadata fenced(TransactionMetadata it, long nowMs) {
     short epoch = it.producerEpoch();
     return it.decided(false, (short) (epoch + 1), epoch, NO_PRODUCER_ID, (short) 2, nowMs);
   }
 
-  // ---- partitions
+  // ---- AddPartitionsToTxn
 
   static Verdict addPartitions(
       @Nullable TransactionMetadata it, TransactionRequest.AddPartitions request, long nowMs) {
@@ -129,7 +131,7 @@ final class TransactionRules {
       return refuse(request, Errors.INVALID_PRODUCER_ID_MAPPING);
     }
     if (it.state().isPrepared() && !request.verifyOnly()) {
-      return Verdict.Wait.INSTANCE; // Its producer may have a new id then.
+      return Verdict.Wait.INSTANCE; // The producer ID may change on completion.
     }
     if (it.producerId() != request.producerId()) {
       return refuse(request, Errors.INVALID_PRODUCER_ID_MAPPING);
@@ -157,7 +159,7 @@ final class TransactionRules {
         : Errors.TRANSACTION_ABORTABLE;
   }
 
-  // ---- the end
+  // ---- EndTxn
 
   static Verdict end(@Nullable TransactionMetadata it, TransactionRequest.End request, long nowMs) {
     if (it == null) {
@@ -186,17 +188,21 @@ final class TransactionRules {
     if (it.state().isPrepared()) {
       return Verdict.Wait.INSTANCE;
     }
-    // Nothing was sent within it: there is nobody to tell, but the producer gets its new epoch.
+    // The transaction is empty, so there are no markers to write, but the epoch is still bumped.
     TransactionMetadata next = decided(request, it, nowMs).completed(nowMs);
     return new Verdict.Store(next, goesOn(request, next));
   }
 
-  /** The transaction has been decided, by the same request or because it took too long. */
+  /**
+   * Handles a request for a transaction that was already decided, either by an earlier attempt of
+   * the same request or by a timeout.
+   */
   private static Verdict endedBefore(
       TransactionMetadata it, TransactionRequest.End request, long nowMs) {
     boolean committed = request.data().committed();
     if (!isEndedAs(it, committed)) {
-      // It took too long to be committed: clients can go on after this error (KAFKA-20785).
+      // The transaction timed out before the commit. Clients can recover from this error
+      // (KAFKA-20785).
       return refuse(request, committed ? Errors.PRODUCER_FENCED : Errors.INVALID_TXN_STATE);
     }
     if (it.producerEpoch() <= EPOCH_MAX || it.nextProducerId() != NO_PRODUCER_ID) {
@@ -205,7 +211,7 @@ final class TransactionRules {
     if (it.state().isPrepared()) {
       return Verdict.Wait.INSTANCE;
     }
-    // It took too long in the last epoch of its producer id.
+    // The transaction timed out in the last epoch of its producer ID.
     TransactionMetadata next =
         it.decided(
                 false,
@@ -219,8 +225,9 @@ final class TransactionRules {
   }
 
   /**
-   * Whether the transaction of the producer's epoch has been decided. An epoch that an older client
-   * has begins with its process: it was in nobody's answer.
+   * Returns whether the transaction of the request's epoch has already been decided. This applies
+   * only to transaction version 2: an older client retains one epoch from its start and never
+   * receives a new one in an EndTxn response.
    */
   private static boolean isRepeated(TransactionMetadata it, TransactionRequest.End request) {
     long producerId = request.data().producerId();
@@ -236,7 +243,7 @@ final class TransactionRules {
                 && it.producerEpoch() == 0);
   }
 
-  /** Whether what is asked for has been decided already. */
+  /** Returns whether the transaction was already decided with the requested outcome. */
   private static boolean isEndedAs(TransactionMetadata it, boolean committed) {
     return switch (it.state()) {
       case PREPARE_COMMIT, COMPLETE_COMMIT -> committed;
@@ -257,14 +264,14 @@ final class TransactionRules {
         nowMs);
   }
 
-  /** The answer to a producer whose transaction is decided: with what it goes on. */
+  /** Returns the response for a decided transaction, with the producer ID and epoch to use next. */
   private static Message goesOn(TransactionRequest.End request, TransactionMetadata it) {
     return it.nextProducerId() == NO_PRODUCER_ID
         ? request.answer(it.producerId(), it.producerEpoch())
         : request.answer(it.nextProducerId(), (short) 0);
   }
 
-  // ---- for people
+  // ---- DescribeTransactions
 
   static Message describe(@Nullable TransactionMetadata it, TransactionRequest.Describe request) {
     if (it == null) {

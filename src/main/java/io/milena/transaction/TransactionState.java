@@ -1,18 +1,18 @@
 package io.milena.transaction;
 
-/** What a transactional id is doing, with Kafka's names and numbers. */
+/** The state of a transactional ID, with the same names and IDs as in Kafka. */
 public enum TransactionState {
-  /** Nothing yet in this epoch. */
+  /** No transaction has started in this epoch. */
   EMPTY(0, "Empty"),
-  /** Partitions are part of a transaction. */
+  /** A transaction is open, and partitions have been added to it. */
   ONGOING(1, "Ongoing"),
-  /** It is decided that the transaction counts; its partitions are being told. */
+  /** The transaction will commit, and its markers are being written. */
   PREPARE_COMMIT(2, "PrepareCommit"),
-  /** It is decided that it does not; its partitions are being told. */
+  /** The transaction will abort, and its markers are being written. */
   PREPARE_ABORT(3, "PrepareAbort"),
-  /** All partitions know that the last transaction counts. */
+  /** The commit markers of the last transaction have been written to all its partitions. */
   COMPLETE_COMMIT(4, "CompleteCommit"),
-  /** All partitions know that it does not. */
+  /** The abort markers of the last transaction have been written to all its partitions. */
   COMPLETE_ABORT(5, "CompleteAbort");
 
   private static final TransactionState[] BY_ID = values();
@@ -25,28 +25,32 @@ public enum TransactionState {
     this.protocolName = protocolName;
   }
 
-  /** As it is stored. */
+  /** Returns the ID that is stored in the log. */
   public byte id() {
     return id;
   }
 
-  /** As ListTransactions and DescribeTransactions call it. */
+  /** Returns the name that ListTransactions and DescribeTransactions report. */
   public String protocolName() {
     return protocolName;
   }
 
-  /** Whether the end is decided, and partitions are being told. */
+  /** Returns whether the outcome is decided and the markers are being written. */
   public boolean isPrepared() {
     return this == PREPARE_COMMIT || this == PREPARE_ABORT;
   }
 
-  /** Whether a transaction may begin, or a producer may. */
+  /**
+   * Returns whether no transaction is in progress, so that a new transaction or producer can start.
+   */
   boolean isAtRest() {
     return !isPrepared() && this != ONGOING;
   }
 
   /**
-   * @throws IllegalArgumentException for one that is never stored
+   * Returns the state with the given ID.
+   *
+   * @throws IllegalArgumentException if no stored state has this ID
    */
   static TransactionState ofId(byte id) {
     if (id < 0 || id >= BY_ID.length) {

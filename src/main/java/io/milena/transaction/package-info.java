@@ -1,6 +1,6 @@
 /**
- * The transaction coordinator's rules (KIP-98, KIP-360, KIP-447, KIP-890): what a transactional id
- * is doing, and who may go on with it.
+ * The deterministic core of the transaction coordinator (KIP-98, KIP-360, KIP-447, KIP-890). It
+ * tracks the state of each transactional ID and decides which producer may use it.
  */
 @NullMarked
 package io.milena.transaction;

@@ -124,7 +124,7 @@ public class StartRefusalsTest {
     Files.write(file, content);
     assertThatThrownBy(() -> start(Map.of()).stop())
         .isInstanceOf(StartupException.class)
-        .hasMessageContainingAll(file.toString(), "is damaged at byte");
+        .hasMessageContainingAll(file.toString(), "is corrupt at byte");
   }
 
   @Test

@@ -439,6 +439,6 @@ class ThreeNodesTest {
     }
     reportGone(first, 2);
     assertThat(second.node().failed().toCompletableFuture().get(60, TimeUnit.SECONDS))
-        .contains(journal.toString(), "damaged");
+        .contains(journal.toString(), "corrupt");
   }
 }

@@ -53,7 +53,7 @@ class LongTransactionTest {
         .isEqualTo(
             "consumers with isolation.level=read_committed wait in orders-2, orders-7 for"
                 + " producer 1 in epoch 3, transactional id 't-1', client 'app' at 10.0.0.5, whose"
-                + " transaction began at 1970-01-01T00:16:20Z and is aborted at"
+                + " transaction began at 1970-01-01T00:16:20Z and will be aborted at"
                 + " 1970-01-01T00:17:20Z");
   }
 
@@ -90,7 +90,7 @@ class LongTransactionTest {
     assertThat(found.getFirst().reason())
         .contains(
             "transactional id 't-1', client 'app'",
-            "no coordinator",
+            "no reachable coordinator",
             "'bin/milena transactions abort orders 0 --producer 1'");
   }
 

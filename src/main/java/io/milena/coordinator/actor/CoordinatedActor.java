@@ -25,33 +25,38 @@ import org.apache.kafka.common.protocol.Message;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The actor for one coordinated entity. It has exclusive access to the entity's {@link Coordinated} while it runs. The {@link PartitionActor} creates it when a request for the entity arrives. When the entity is dormant and receives no requests, the actor returns the state machine to the partition actor and stops.
+ * The actor for one coordinated entity. It has exclusive access to the entity's {@link Coordinated}
+ * while it runs. The {@link PartitionActor} creates it when a request for the entity arrives. When
+ * the entity is dormant and receives no requests, the actor returns the state machine to the
+ * partition actor and stops.
  *
- * <p>Responses may be sent in any order. A response that depends on a write is sent only after every in-sync replica has the write.
+ * <p>Responses may be sent in any order. A response that depends on a write is sent only after
+ * every in-sync replica has the write.
  */
 final class CoordinatedActor extends AbstractOnMessageBehavior<CoordinatedActor.Command> {
 
-  /**
- * The time without requests after which the actor of a dormant entity is retired.
- */
+  /** The time without requests after which the actor of a dormant entity is retired. */
   static final Duration IDLE_TIMEOUT = Duration.ofSeconds(10);
 
   /**
- * How long a retired actor stays alive to reject requests that were already on their way to it. If it stopped immediately, Akka would drop them and their callers would wait forever.
- */
+   * How long a retired actor stays alive to reject requests that were already on their way to it.
+   * If it stopped immediately, Akka would drop them and their callers would wait forever.
+   */
   static final Duration RETIRED_GRACE = Duration.ofSeconds(2);
 
   /**
- * The maximum number of appends in flight. Further writes are rejected with COORDINATOR_LOAD_IN_PROGRESS.
- */
+   * The maximum number of appends in flight. Further writes are rejected with
+   * COORDINATOR_LOAD_IN_PROGRESS.
+   */
   static final int APPENDS_UNDER_WAY_MAX = 1_000;
 
   sealed interface Command {}
 
   /**
- * A request together with the future for its response.
- * @param <A> the type of the response
- */
+   * A request together with the future for its response.
+   *
+   * @param <A> the type of the response
+   */
   record Serve<A extends Message>(CoordinatorRequest<A> request, CompletableFuture<A> answer)
       implements Command {
     void refuse(Errors error) {
@@ -64,28 +69,20 @@ final class CoordinatedActor extends AbstractOnMessageBehavior<CoordinatedActor.
     }
   }
 
-  /**
- * Removes state whose retention period has passed.
- */
+  /** Removes state whose retention period has passed. */
   enum Expire implements Command {
     INSTANCE
   }
 
-  /**
- * Delivers a cluster event to the state machine.
- */
+  /** Delivers a cluster event to the state machine. */
   record Heed(Notice notice) implements Command {}
 
-  /**
- * Returns the state machine to the partition actor if it is still dormant.
- */
+  /** Returns the state machine to the partition actor if it is still dormant. */
   enum Retire implements Command {
     INSTANCE
   }
 
-  /**
- * Stops the actor because this node is no longer the coordinator.
- */
+  /** Stops the actor because this node is no longer the coordinator. */
   enum Stop implements Command {
     INSTANCE
   }
@@ -118,13 +115,14 @@ final class CoordinatedActor extends AbstractOnMessageBehavior<CoordinatedActor.
   private long armedForMs = Long.MAX_VALUE;
 
   /**
- * The state that was last listed. The initial value equals no real state, which forces an update: an entry left by an earlier actor may have to be removed.
- */
+   * The state that was last listed. The initial value equals no real state, which forces an update:
+   * an entry left by an earlier actor may have to be removed.
+   */
   private @Nullable Object listedState = new Object();
 
   /**
- * @param resuming true if the entity has just been loaded, so that its session timeouts start now
- */
+   * @param resuming true if the entity has just been loaded, so that its session timeouts start now
+   */
   static Behavior<Command> create(
       Coordinated owned,
       boolean resuming,
@@ -241,8 +239,9 @@ final class CoordinatedActor extends AbstractOnMessageBehavior<CoordinatedActor.
   }
 
   /**
- * Moves the timer only if the next deadline is earlier. A timer that fires early costs just one check, so extending a session does not reschedule it.
- */
+   * Moves the timer only if the next deadline is earlier. A timer that fires early costs just one
+   * check, so extending a session does not reschedule it.
+   */
   private void arm() {
     long wakeAtMs = owned.wakeAtMs();
     if (wakeAtMs < armedForMs) {
@@ -277,8 +276,9 @@ final class CoordinatedActor extends AbstractOnMessageBehavior<CoordinatedActor.
   }
 
   /**
- * Returns a behavior that rejects requests that are still arriving, and stops after the grace period.
- */
+   * Returns a behavior that rejects requests that are still arriving, and stops after the grace
+   * period.
+   */
   private Behavior<Command> retired(Errors refusal) {
     getContext().cancelReceiveTimeout();
     timers.cancelAll();

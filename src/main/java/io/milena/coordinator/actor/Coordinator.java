@@ -16,15 +16,21 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.protocol.Message;
 
 /**
- * The entry point to one type of coordinator on a node, used by the Kafka and HTTP handlers. This class is thread-safe.
+ * The entry point to one type of coordinator on a node, used by the Kafka and HTTP handlers. This
+ * class is thread-safe.
  *
- * <p>After creating an instance, spawn {@link #behavior()} once; that actor tracks the partitions that the node leads. A request for a key whose partition this node does not lead fails with NOT_COORDINATOR. A request whose partition is still loading waits for up to one second and then fails with COORDINATOR_LOAD_IN_PROGRESS.
+ * <p>After creating an instance, spawn {@link #behavior()} once; that actor tracks the partitions
+ * that the node leads. A request for a key whose partition this node does not lead fails with
+ * NOT_COORDINATOR. A request whose partition is still loading waits for up to one second and then
+ * fails with COORDINATOR_LOAD_IN_PROGRESS.
  */
 public final class Coordinator {
 
   /**
- * The maximum number of pending requests on this node; a JoinGroup request can be pending for minutes. Further requests are rejected with COORDINATOR_LOAD_IN_PROGRESS, which makes clients back off and retry.
- */
+   * The maximum number of pending requests on this node; a JoinGroup request can be pending for
+   * minutes. Further requests are rejected with COORDINATOR_LOAD_IN_PROGRESS, which makes clients
+   * back off and retry.
+   */
   public static final int UNANSWERED_MAX = 100_000;
 
   private final int nodeId;
@@ -51,23 +57,24 @@ public final class Coordinator {
   }
 
   /**
- * Returns the behavior of the actor that tracks partition leadership. It must be spawned once in the node's actor system.
- */
+   * Returns the behavior of the actor that tracks partition leadership. It must be spawned once in
+   * the node's actor system.
+   */
   public Behavior<?> behavior() {
     return LeadershipActor.create(nodeId, kind, replicas, metadata, clock, routes);
   }
 
-  /**
- * Returns the internal topic that stores the coordinator's state.
- */
+  /** Returns the internal topic that stores the coordinator's state. */
   public CoordinatorTopic topic() {
     return topic;
   }
 
   /**
- * Sends a request to a coordinated entity.
- * @return the response, which may contain an error code. The stage never completes exceptionally, and may complete on the thread of the entity's actor.
- */
+   * Sends a request to a coordinated entity.
+   *
+   * @return the response, which may contain an error code. The stage never completes exceptionally,
+   *     and may complete on the thread of the entity's actor.
+   */
   public <A extends Message> CompletionStage<A> ask(CoordinatorRequest<A> request) {
     CompletableFuture<A> answer = new CompletableFuture<>();
     CoordinatedActor.Serve<A> serve = new CoordinatedActor.Serve<>(request, answer);
@@ -103,9 +110,11 @@ public final class Coordinator {
   }
 
   /**
- * Ends a producer's transaction in a partition of the topic (WriteTxnMarkers).
- * @return NONE once the marker is replicated and the transaction's records have been applied or discarded, and otherwise the error. The stage never completes exceptionally.
- */
+   * Ends a producer's transaction in a partition of the topic (WriteTxnMarkers).
+   *
+   * @return NONE once the marker is replicated and the transaction's records have been applied or
+   *     discarded, and otherwise the error. The stage never completes exceptionally.
+   */
   public CompletionStage<Errors> endTransaction(int partition, TransactionMarker marker) {
     ActorRef<PartitionActor.Command> owner = routes.partition(partition);
     if (owner == null) {
@@ -123,16 +132,19 @@ public final class Coordinator {
   }
 
   /**
- * Returns true while a partition that this node leads is loading, which means that a listing would be incomplete.
- */
+   * Returns true while a partition that this node leads is loading, which means that a listing
+   * would be incomplete.
+   */
   public boolean isLoading() {
     return routes.isLoading();
   }
 
   /**
- * Returns the listing entries of all entities that this node coordinates. They must not be modified.
- * @param type the class of this coordinator's listing entries
- */
+   * Returns the listing entries of all entities that this node coordinates. They must not be
+   * modified.
+   *
+   * @param type the class of this coordinator's listing entries
+   */
   public <L> List<L> list(Class<L> type) {
     List<L> lines = new ArrayList<>();
     for (Listing listing : routes.listings()) {

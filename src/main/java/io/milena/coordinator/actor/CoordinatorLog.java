@@ -35,22 +35,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A partition of a coordinator's topic during one leader epoch on this node. The coordinator loads its state from it and then appends to it. This class is thread-safe.
+ * A partition of a coordinator's topic during one leader epoch on this node. The coordinator loads
+ * its state from it and then appends to it. This class is thread-safe.
  */
 final class CoordinatorLog {
 
   private static final Logger LOG = LoggerFactory.getLogger(CoordinatorLog.class);
 
-  /**
- * The number of bytes read at a time. A larger batch is still read completely.
- */
+  /** The number of bytes read at a time. A larger batch is still read completely. */
   private static final int READ_BYTES = 1 << 20;
 
   private static final short ALL_IN_SYNC_REPLICAS = -1;
 
-  /**
- * Sequence numbers are not checked for coordinator writes, but Kafka's classes require one.
- */
+  /** Sequence numbers are not checked for coordinator writes, but Kafka's classes require one. */
   private static final int ANY_SEQUENCE = 0;
 
   private final Replica replica;
@@ -59,8 +56,9 @@ final class CoordinatorLog {
   private final Clock clock;
 
   /**
- * @param leaderEpoch the leader epoch that this instance is valid for. Writes are rejected in any other epoch.
- */
+   * @param leaderEpoch the leader epoch that this instance is valid for. Writes are rejected in any
+   *     other epoch.
+   */
   CoordinatorLog(Replica replica, int leaderEpoch, CoordinatorKind kind, Clock clock) {
     this.replica = replica;
     this.leaderEpoch = leaderEpoch;
@@ -72,9 +70,7 @@ final class CoordinatorLog {
     return replica;
   }
 
-  /**
- * Returns the partition index.
- */
+  /** Returns the partition index. */
   int partition() {
     return replica.partition().partition();
   }
@@ -92,9 +88,11 @@ final class CoordinatorLog {
   }
 
   /**
- * Appends records as one batch.
- * @return NONE once every in-sync replica has the records, and otherwise the error. The future never completes exceptionally.
- */
+   * Appends records as one batch.
+   *
+   * @return NONE once every in-sync replica has the records, and otherwise the error. The future
+   *     never completes exceptionally.
+   */
   CompletableFuture<Errors> append(Effects.Append append) {
     long timestampMs = clock.wallClockMs();
     List<CoordinatorRecord> records = append.records();
@@ -115,8 +113,8 @@ final class CoordinatorLog {
   }
 
   /**
- * Appends a transaction marker. The result is the same as for {@link #append(Effects.Append)}.
- */
+   * Appends a transaction marker. The result is the same as for {@link #append(Effects.Append)}.
+   */
   CompletableFuture<Errors> append(TransactionMarker marker) {
     return append(marker.toRecords(clock.wallClockMs()), marker.origin());
   }
@@ -139,10 +137,11 @@ final class CoordinatorLog {
   }
 
   /**
- * Reads and replays all records. This method blocks on disk I/O.
- * @param wanted selects the keys to load
- * @return the state machines of the existing entities by key, not yet resumed
- */
+   * Reads and replays all records. This method blocks on disk I/O.
+   *
+   * @param wanted selects the keys to load
+   * @return the state machines of the existing entities by key, not yet resumed
+   */
   Map<String, Coordinated> load(Predicate<String> wanted) throws IOException {
     LogView log = replica.view().log();
     Replay replay = new Replay(wanted);
@@ -170,28 +169,26 @@ final class CoordinatorLog {
   }
 
   /**
- * Skips a corrupt batch and reports it to the replica. If another replica is in sync, it becomes the leader. Otherwise the coordinator continues with the valid records.
- */
+   * Skips a corrupt batch and reports it to the replica. If another replica is in sync, it becomes
+   * the leader. Otherwise the coordinator continues with the valid records.
+   */
   private void leaveOut(MutableRecordBatch damaged) {
     replica.suspect(damaged.baseOffset());
     LOG.error(
-        "Skipping corrupt batch in {} at offsets {} to {}: its records are lost, and the" + " coordinator continues from the preceding state",
+        "Skipping corrupt batch in {} at offsets {} to {}: its records are lost, and the"
+            + " coordinator continues from the preceding state",
         replica.partition(),
         damaged.baseOffset(),
         damaged.lastOffset());
   }
 
-  /**
- * Rebuilds state machines from their records.
- */
+  /** Rebuilds state machines from their records. */
   private final class Replay {
 
     private final Predicate<String> wanted;
     private final Map<String, Coordinated> found = new HashMap<>();
 
-    /**
- * The keys that have records in open transactions, by producer ID.
- */
+    /** The keys that have records in open transactions, by producer ID. */
     private final Map<Long, Set<String>> undecided = new HashMap<>();
 
     Replay(Predicate<String> wanted) {
@@ -228,7 +225,9 @@ final class CoordinatorLog {
     private void take(Record record, RecordBatch batch) {
       if (!record.hasKey()) {
         LOG.warn(
-            "Skipping a record without a key in {} at offset {}", replica.partition(), record.offset());
+            "Skipping a record without a key in {} at offset {}",
+            replica.partition(),
+            record.offset());
         return;
       }
       CoordinatorRecord decoded;
@@ -241,7 +240,11 @@ final class CoordinatorLog {
       }
       String unknown = decoded.unknown();
       if (unknown != null) {
-        LOG.warn("Partition {} contains {} at offset {}; skipping it", replica.partition(), unknown, record.offset());
+        LOG.warn(
+            "Partition {} contains {} at offset {}; skipping it",
+            replica.partition(),
+            unknown,
+            record.offset());
       } else if (!wanted.test(decoded.key())) {
         return;
       } else if (batch.isTransactional()) {

@@ -23,7 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The internal topic of one type of coordinator. This class creates the topic and locates its partitions. It is thread-safe.
+ * The internal topic of one type of coordinator. This class creates the topic and locates its
+ * partitions. It is thread-safe.
  */
 public final class CoordinatorTopic {
 
@@ -39,8 +40,9 @@ public final class CoordinatorTopic {
   }
 
   /**
- * Returns the partition that stores a key, using the same hash as Kafka, or -1 if the topic does not exist yet.
- */
+   * Returns the partition that stores a key, using the same hash as Kafka, or -1 if the topic does
+   * not exist yet.
+   */
   public int partitionOf(String key) {
     TopicImage topic = topic();
     return topic == null || topic.partitions().isEmpty()
@@ -48,9 +50,7 @@ public final class CoordinatorTopic {
         : Utils.abs(key.hashCode()) % topic.partitions().size();
   }
 
-  /**
- * Returns the leader of a partition, or {@link ReplicaSetImage#NO_LEADER}.
- */
+  /** Returns the leader of a partition, or {@link ReplicaSetImage#NO_LEADER}. */
   public int leaderOf(int partition) {
     MetadataImage image = metadata.image();
     TopicImage topic = image.topic(settings.topic());
@@ -59,9 +59,7 @@ public final class CoordinatorTopic {
         : image.replicaSetOf(topic.partitions().get(partition)).leader();
   }
 
-  /**
- * Returns the coordinator of a key, or empty if there is none or it is fenced.
- */
+  /** Returns the coordinator of a key, or empty if there is none or it is fenced. */
   public Optional<NodeImage> coordinatorOf(String key) {
     int partition = partitionOf(key);
     int leader = partition < 0 ? ReplicaSetImage.NO_LEADER : leaderOf(partition);
@@ -69,9 +67,12 @@ public final class CoordinatorTopic {
   }
 
   /**
- * Creates the topic if it does not exist, with the configured partition count and replication factor. The replication factor is capped at the number of live nodes. Concurrent callers share a single attempt.
- * @return true once the topic exists, or false if it could not be created
- */
+   * Creates the topic if it does not exist, with the configured partition count and replication
+   * factor. The replication factor is capped at the number of live nodes. Concurrent callers share
+   * a single attempt.
+   *
+   * @return true once the topic exists, or false if it could not be created
+   */
   public CompletionStage<Boolean> create() {
     if (topic() != null) {
       return CompletableFuture.completedFuture(true);

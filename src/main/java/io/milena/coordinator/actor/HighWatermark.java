@@ -9,8 +9,10 @@ final class HighWatermark {
   private HighWatermark() {}
 
   /**
- * Returns a future that completes once all records below {@code offset} are replicated, which may never happen. A listener stays registered with the replica until the future completes or is cancelled.
- */
+   * Returns a future that completes once all records below {@code offset} are replicated, which may
+   * never happen. A listener stays registered with the replica until the future completes or is
+   * cancelled.
+   */
   static CompletableFuture<Void> reaches(Replica replica, long offset) {
     CompletableFuture<Void> reached = new CompletableFuture<>();
     Runnable look =

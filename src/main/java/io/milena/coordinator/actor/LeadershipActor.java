@@ -28,22 +28,24 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs exactly one {@link PartitionActor} for each partition of a coordinator's topic that this node leads. It tracks the metadata image and the local replicas. There is one instance per node and coordinator type.
+ * Runs exactly one {@link PartitionActor} for each partition of a coordinator's topic that this
+ * node leads. It tracks the metadata image and the local replicas. There is one instance per node
+ * and coordinator type.
  */
 final class LeadershipActor extends AbstractOnMessageBehavior<LeadershipActor.Command> {
 
   /**
- * The polling interval while the metadata image names this node as the leader of a partition whose replica is not the leader yet. Polling is needed because a replica that does not exist yet cannot have a listener.
- */
+   * The polling interval while the metadata image names this node as the leader of a partition
+   * whose replica is not the leader yet. Polling is needed because a replica that does not exist
+   * yet cannot have a listener.
+   */
   private static final Duration LOOK_AGAIN = Duration.ofMillis(10);
 
   sealed interface Command {}
 
   private record ImageChanged(Set<Uuid> topics, MetadataImage image) implements Command {}
 
-  /**
- * A request for an entity whose partition this node is about to lead.
- */
+  /** A request for an entity whose partition this node is about to lead. */
   record Early(int partition, CoordinatedActor.Serve<?> serve) implements Command {}
 
   private enum EarlyOver implements Command {
@@ -161,9 +163,7 @@ final class LeadershipActor extends AbstractOnMessageBehavior<LeadershipActor.Co
     return this;
   }
 
-  /**
- * Starts and stops partition actors to match the partitions that this node leads.
- */
+  /** Starts and stops partition actors to match the partitions that this node leads. */
   private Behavior<Command> look() {
     TopicImage topic = image.topic(topicName);
     Set<Integer> present = new HashSet<>();
@@ -196,8 +196,9 @@ final class LeadershipActor extends AbstractOnMessageBehavior<LeadershipActor.Co
   }
 
   /**
- * Starts, restarts or stops the partition's actor, and returns whether this node leads the partition.
- */
+   * Starts, restarts or stops the partition's actor, and returns whether this node leads the
+   * partition.
+   */
   private boolean follow(int partition, Replica replica) {
     Watch watch = watches.get(partition);
     if (watch == null || !watch.replica.equals(replica)) {
@@ -251,8 +252,9 @@ final class LeadershipActor extends AbstractOnMessageBehavior<LeadershipActor.Co
   }
 
   /**
- * Handles the termination of a partition actor. An actor that stopped on its own has failed, and is restarted.
- */
+   * Handles the termination of a partition actor. An actor that stopped on its own has failed, and
+   * is restarted.
+   */
   private Behavior<Command> onPartitionEnded(PartitionEnded ended) {
     routes.removePartition(ended.partition(), ended.actor());
     Leadership current = leaderships.get(ended.partition());
@@ -263,9 +265,7 @@ final class LeadershipActor extends AbstractOnMessageBehavior<LeadershipActor.Co
     return this;
   }
 
-  /**
- * Listens to a replica and notifies the actor only when the role or the leader epoch changes.
- */
+  /** Listens to a replica and notifies the actor only when the role or the leader epoch changes. */
   private static final class Watch {
     private final Replica replica;
     private final Runnable listener;

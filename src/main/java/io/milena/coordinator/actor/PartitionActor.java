@@ -30,71 +30,59 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Manages the entities in one partition of a coordinator's topic during one leader epoch on this node. It is created by {@link LeadershipActor}.
+ * Manages the entities in one partition of a coordinator's topic during one leader epoch on this
+ * node. It is created by {@link LeadershipActor}.
  *
- * <p>It loads the partition and then creates a {@link CoordinatedActor} for each entity that receives a request. Dormant entities without requests are parked here, without an actor. After a stop command, it terminates once all its children have completed their pending requests and a grace period for rejecting late requests has passed.
+ * <p>It loads the partition and then creates a {@link CoordinatedActor} for each entity that
+ * receives a request. Dormant entities without requests are parked here, without an actor. After a
+ * stop command, it terminates once all its children have completed their pending requests and a
+ * grace period for rejecting late requests has passed.
  */
 final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Command> {
 
   private static final Logger LOG = LoggerFactory.getLogger(PartitionActor.class);
 
-  /**
- * The delay before a failed load is retried.
- */
+  /** The delay before a failed load is retried. */
   private static final Duration LOAD_RETRY = Duration.ofSeconds(1);
 
   private static final Duration FULL_SAID_EVERY = Duration.ofMinutes(1);
 
   sealed interface Command {}
 
-  /**
- * A request for an entity that has no entry in {@link Routes}.
- */
+  /** A request for an entity that has no entry in {@link Routes}. */
   record Route(CoordinatedActor.Serve<?> serve) implements Command {}
 
-  /**
- * A cluster event that may affect the entities in this partition.
- */
+  /** A cluster event that may affect the entities in this partition. */
   record Heed(Notice notice) implements Command {}
 
   /**
- * Ends a transaction in this partition.
- * @param reply completed with NONE once the marker is replicated and the transaction's records have been applied or discarded
- */
+   * Ends a transaction in this partition.
+   *
+   * @param reply completed with NONE once the marker is replicated and the transaction's records
+   *     have been applied or discarded
+   */
   record EndTransaction(TransactionMarker marker, CompletableFuture<Errors> reply)
       implements Command {}
 
-  /**
- * The leader epoch in which this partition was loaded has ended.
- */
+  /** The leader epoch in which this partition was loaded has ended. */
   enum Stop implements Command {
     INSTANCE
   }
 
-  /**
- * An entity's actor has been idle and can be retired.
- */
+  /** An entity's actor has been idle and can be retired. */
   record Idle(String key, ActorRef<CoordinatedActor.Command> actor) implements Command {}
 
-  /**
- * An actor that was instructed to retire is no longer dormant.
- */
+  /** An actor that was instructed to retire is no longer dormant. */
   record Active(String key, ActorRef<CoordinatedActor.Command> actor) implements Command {}
 
-  /**
- * A retired actor returns its state machine.
- */
+  /** A retired actor returns its state machine. */
   record Parked(Coordinated owned) implements Command {}
 
-  /**
- * An actor received an event after it had retired or failed, and could not process it.
- */
+  /** An actor received an event after it had retired or failed, and could not process it. */
   record Missed(String key, ActorRef<CoordinatedActor.Command> actor, Notice notice)
       implements Command {}
 
-  /**
- * An entity's state machine threw an exception, which indicates a violated invariant.
- */
+  /** An entity's state machine threw an exception, which indicates a violated invariant. */
   record Broke(
       String key,
       ActorRef<CoordinatedActor.Command> actor,
@@ -143,23 +131,23 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
   private final Executor blocking;
 
   /**
- * The parked entities, which have no actor. An existing entity is either here or has an actor in {@link #live}.
- */
+   * The parked entities, which have no actor. An existing entity is either here or has an actor in
+   * {@link #live}.
+   */
   private final Map<String, Coordinated> resting = new HashMap<>();
 
   private final Map<String, ActorRef<CoordinatedActor.Command>> live = new HashMap<>();
 
   /**
- * The entities that are being parked or reloaded, each with the events that occurred in the meantime. Those events are delivered once the entity is available again.
- */
+   * The entities that are being parked or reloaded, each with the events that occurred in the
+   * meantime. Those events are delivered once the entity is available again.
+   */
   private final Map<String, Set<Notice>> unavailable = new HashMap<>();
 
   private final Set<Notice> happenedWhileLoading = new LinkedHashSet<>();
   private final EarlyRequests early = new EarlyRequests();
 
-  /**
- * Completes when everything that was in the log at the start of loading is replicated.
- */
+  /** Completes when everything that was in the log at the start of loading is replicated. */
   private CompletableFuture<Void> replicated = new CompletableFuture<>();
 
   private boolean loaded;
@@ -242,7 +230,9 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
     if (!timers.isTimerActive(FullIsKnown.INSTANCE)) {
       timers.startSingleTimer(FullIsKnown.INSTANCE, FullIsKnown.INSTANCE, FULL_SAID_EVERY);
       LOG.warn(
-          "Rejecting new groups or transactional IDs in {} because the node's heap is nearly full;" + " existing ones are not affected. Restart the node with a larger heap, such as" + " MILENA_HEAP=1g (java -Xmx1g)",
+          "Rejecting new groups or transactional IDs in {} because the node's heap is nearly full;"
+              + " existing ones are not affected. Restart the node with a larger heap, such as"
+              + " MILENA_HEAP=1g (java -Xmx1g)",
           log.replica().partition());
     }
   }
@@ -309,8 +299,8 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
   }
 
   /**
- * Resumes a loaded entity. It gets an actor if it needs timers or tasks, and is parked otherwise.
- */
+   * Resumes a loaded entity. It gets an actor if it needs timers or tasks, and is parked otherwise.
+   */
   private void resume(Coordinated owned) {
     if (owned.isAtWork()) {
       spawn(owned, true);
@@ -346,8 +336,9 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
   }
 
   /**
- * Marks a parked or reloaded entity as available again and, if it still exists, delivers the events that it missed.
- */
+   * Marks a parked or reloaded entity as available again and, if it still exists, delivers the
+   * events that it missed.
+   */
   private void isBack(Coordinated owned) {
     String key = owned.key();
     Set<Notice> missed = unavailable.remove(key);
@@ -518,8 +509,9 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
   }
 
   /**
- * Delivers the event before responding, so that the end of this transaction cannot be applied to the producer's next one.
- */
+   * Delivers the event before responding, so that the end of this transaction cannot be applied to
+   * the producer's next one.
+   */
   private Behavior<Command> onMarkerWritten(EndTransaction end, Errors error) {
     if (WriteErrors.isInLog(error)) {
       onHeed(new Notice.TransactionEnded(end.marker().producerId(), end.marker().committed()));

@@ -7,7 +7,8 @@ import java.util.concurrent.ConcurrentMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The routing table of a coordinator on this node. It lets a request for an active entity go directly to that entity's actor. This class is thread-safe.
+ * The routing table of a coordinator on this node. It lets a request for an active entity go
+ * directly to that entity's actor. This class is thread-safe.
  */
 final class Routes {
 
@@ -20,8 +21,9 @@ final class Routes {
   private volatile @Nullable ActorRef<LeadershipActor.Command> leaderships;
 
   /**
- * Returns the actor that knows which partitions this node is about to lead, or null if it has not started yet.
- */
+   * Returns the actor that knows which partitions this node is about to lead, or null if it has not
+   * started yet.
+   */
   @Nullable ActorRef<LeadershipActor.Command> leaderships() {
     return leaderships;
   }
@@ -54,9 +56,7 @@ final class Routes {
     partitions.remove(partition, actor);
   }
 
-  /**
- * Publishes the listing of a partition that has finished loading.
- */
+  /** Publishes the listing of a partition that has finished loading. */
   void publish(int partition, Listing listing) {
     listings.put(partition, listing);
   }
@@ -69,9 +69,7 @@ final class Routes {
     return listings.values();
   }
 
-  /**
- * Returns true while any partition that this node leads is not loaded.
- */
+  /** Returns true while any partition that this node leads is not loaded. */
   boolean isLoading() {
     return !listings.keySet().containsAll(partitions.keySet());
   }

@@ -8,9 +8,13 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 
 /**
  * The marker that ends a producer's transaction in one partition (KIP-98).
- * @param version the producer's transaction version. With version 2, the producer epoch is that of the next transaction (KIP-890).
- * @param coordinatorEpoch the epoch of the transaction coordinator that decided the outcome. Markers from older coordinators are fenced.
- * @param requiresSync whether every in-sync replica must flush the marker, and with it the transaction's records, before the write completes
+ *
+ * @param version the producer's transaction version. With version 2, the producer epoch is that of
+ *     the next transaction (KIP-890).
+ * @param coordinatorEpoch the epoch of the transaction coordinator that decided the outcome.
+ *     Markers from older coordinators are fenced.
+ * @param requiresSync whether every in-sync replica must flush the marker, and with it the
+ *     transaction's records, before the write completes
  */
 public record TransactionMarker(
     long producerId,
@@ -20,16 +24,12 @@ public record TransactionMarker(
     boolean committed,
     boolean requiresSync) {
 
-  /**
- * Returns the origin to append the marker with.
- */
+  /** Returns the origin to append the marker with. */
   public AppendOrigin origin() {
     return version >= 2 ? AppendOrigin.COORDINATOR_OF_EPOCHS : AppendOrigin.COORDINATOR;
   }
 
-  /**
- * Returns the marker as a control batch.
- */
+  /** Returns the marker as a control batch. */
   public MemoryRecords toRecords(long timestampMs) {
     MemoryRecords marker =
         MemoryRecords.withEndTransactionMarker(

@@ -1,5 +1,6 @@
 /**
- * The actors that run every type of coordinator. The entry point is {@link io.milena.coordinator.actor.Coordinator}.
+ * The actors that run every type of coordinator. The entry point is {@link
+ * io.milena.coordinator.actor.Coordinator}.
  */
 @NullMarked
 package io.milena.coordinator.actor;

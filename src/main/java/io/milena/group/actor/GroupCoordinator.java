@@ -19,7 +19,10 @@ import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.protocol.Message;
 
-/** The group coordinator of a node: {@link Coordinator} for consumer groups. Any thread. */
+/**
+ * The group coordinator of a node, which is a {@link Coordinator} for consumer groups. This class
+ * is thread-safe.
+ */
 public final class GroupCoordinator {
 
   private final GroupConfig config;
@@ -35,52 +38,56 @@ public final class GroupCoordinator {
     this.coordinator = new Coordinator(nodeId, new GroupKind(config), replicas, metadata, clock);
   }
 
-  /** The actor that keeps up with leaderships; to be spawned once in the node's actor system. */
+  /**
+   * Returns the behavior of the actor that tracks partition leadership. It must be spawned once in
+   * the node's actor system.
+   */
   public Behavior<?> behavior() {
     return coordinator.behavior();
   }
 
-  /** The topic that groups are stored in. */
+  /** Returns the topic that stores the groups. */
   public CoordinatorTopic offsetsTopic() {
     return coordinator.topic();
   }
 
-  /** The settings in force. */
   public GroupConfig config() {
     return config;
   }
 
-  /** A member id nobody else has: the client's own name for the member, and a random part. */
+  /**
+   * Returns a unique member ID that consists of the instance ID or client ID and a random suffix.
+   */
   public static String newMemberId(String instanceOrClientId) {
     return instanceOrClientId + "-" + UUID.randomUUID();
   }
 
-  /** {@link Coordinator#ask}. */
+  /** Sends a request to a group; see {@link Coordinator#ask}. */
   public <R extends Message> CompletionStage<R> ask(GroupRequest<R> request) {
     return coordinator.ask(request);
   }
 
-  /** {@link Coordinator#endTransaction}. */
+  /** Writes a transaction marker; see {@link Coordinator#endTransaction}. */
   public CompletionStage<Errors> endTransaction(int partition, TransactionMarker marker) {
     return coordinator.endTransaction(partition, marker);
   }
 
-  /** {@link Coordinator#isLoading}. */
+  /** Returns whether any partition is still loading; see {@link Coordinator#isLoading}. */
   public boolean isLoading() {
     return coordinator.isLoading();
   }
 
-  /** Every group this node coordinates, as copies. */
+  /** Returns new ListGroups entries for all groups that this node coordinates. */
   public List<ListedGroup> list() {
     return statuses().stream().map(GroupStatus::listed).toList();
   }
 
-  /** Every group this node coordinates, with its members and offsets. */
+  /** Returns the status of all groups that this node coordinates, including members and offsets. */
   public List<GroupStatus> statuses() {
     return coordinator.list(GroupStatus.class);
   }
 
-  /** Name of the topic. */
+  /** Returns the name of the offsets topic. */
   public static String topicName() {
     return Topic.GROUP_METADATA_TOPIC_NAME;
   }

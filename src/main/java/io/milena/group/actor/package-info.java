@@ -1,5 +1,6 @@
 /**
- * One actor for each consumer group, over the partition of __consumer_offsets that keeps its state.
+ * The group coordinator, which runs one actor per consumer group on the leader of the {@code
+ * __consumer_offsets} partition that stores the group.
  */
 @NullMarked
 package io.milena.group.actor;

@@ -11,8 +11,9 @@ import java.util.TreeSet;
  */
 final class Elections {
   /**
- * The retry interval of vote requests. It is short because a voter that did not yet know of the leader's crash will know by then.
- */
+   * The retry interval of vote requests. It is short because a voter that did not yet know of the
+   * leader's crash will know by then.
+   */
   private static final int ASK_AGAIN_TICKS = 2;
 
   private final Server server;
@@ -23,9 +24,7 @@ final class Elections {
     this.leading = leading;
   }
 
-  /**
- * Handles a tick on a server that is not the leader.
- */
+  /** Handles a tick on a server that is not the leader. */
   void tick() {
     server.ticksSilent++;
     if (!server.mayCampaign()) {
@@ -39,8 +38,11 @@ final class Elections {
   }
 
   /**
- * Starts the first election. A sole voter elects itself immediately. Other voters start a pre-vote without waiting for the election timeout. If a leader exists, it rejects the pre-vote and learns that this server is back; if all servers have just started, there is no leader to wait for.
- */
+   * Starts the first election. A sole voter elects itself immediately. Other voters start a
+   * pre-vote without waiting for the election timeout. If a leader exists, it rejects the pre-vote
+   * and learns that this server is back; if all servers have just started, there is no leader to
+   * wait for.
+   */
   void start() {
     if (server.log.membership().isSoleVoter(server.self())) {
       campaign(false);
@@ -58,9 +60,7 @@ final class Elections {
     server.sendToOtherVoters(preVoteRequest());
   }
 
-  /**
- * Handles the confirmed crash of the leader by starting staggered pre-votes.
- */
+  /** Handles the confirmed crash of the leader by starting staggered pre-votes. */
   void leaderGone(int gone) {
     server.becomeFollower(server.epoch(), NOBODY);
     if (server.mayCampaign()) {
@@ -69,8 +69,9 @@ final class Elections {
   }
 
   /**
- * Starts a pre-vote immediately if this server is the first voter other than {@code gone}, and otherwise after a delay proportional to its rank.
- */
+   * Starts a pre-vote immediately if this server is the first voter other than {@code gone}, and
+   * otherwise after a delay proportional to its rank.
+   */
   private void preVoteInTurn(int gone) {
     int rank = 0;
     for (int voter : server.log.membership().voters()) {
@@ -136,8 +137,9 @@ final class Elections {
   }
 
   /**
- * Returns whether this server is the leader or has a live leader. If so, it ignores vote requests even for a newer epoch (leader stickiness; thesis, section 4.2.3).
- */
+   * Returns whether this server is the leader or has a live leader. If so, it ignores vote requests
+   * even for a newer epoch (leader stickiness; thesis, section 4.2.3).
+   */
   boolean isSticky() {
     return switch (server.role()) {
       case Leader _ -> true;
@@ -164,8 +166,9 @@ final class Elections {
   }
 
   /**
- * Resends the outstanding vote requests. Requests or responses may have been lost, or a voter may have given up on the previous leader in the meantime.
- */
+   * Resends the outstanding vote requests. Requests or responses may have been lost, or a voter may
+   * have given up on the previous leader in the meantime.
+   */
   private void askAgain() {
     switch (server.role()) {
       case PreCandidate(var granted) -> {

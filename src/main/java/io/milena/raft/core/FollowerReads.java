@@ -6,7 +6,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 
 /**
- * The read requests that a follower has forwarded to the leader. On the wire they carry keys that no earlier incarnation of this process used, so a delayed response to an old request is never mistaken for the response to a new one.
+ * The read requests that a follower has forwarded to the leader. On the wire they carry keys that
+ * no earlier incarnation of this process used, so a delayed response to an old request is never
+ * mistaken for the response to a new one.
  */
 final class FollowerReads {
   private static final long UNKNOWN = -1;
@@ -36,16 +38,15 @@ final class FollowerReads {
   }
 
   /**
- * Removes a rejected request and returns its read ID, or an empty list if it was no longer pending.
- */
+   * Removes a rejected request and returns its read ID, or an empty list if it was no longer
+   * pending.
+   */
   List<Long> refused(long key) {
     Waiting read = waiting.remove(key);
     return read == null ? List.of() : List.of(read.readId());
   }
 
-  /**
- * Removes and returns the reads whose index is committed.
- */
+  /** Removes and returns the reads whose index is committed. */
   List<ReadOutcome> takeReady(long commitIndex) {
     var ready = new ArrayList<ReadOutcome>();
     waiting
@@ -60,9 +61,7 @@ final class FollowerReads {
     return ready;
   }
 
-  /**
- * Removes the reads that have timed out and returns their IDs.
- */
+  /** Removes the reads that have timed out and returns their IDs. */
   List<Long> takeExpired(long nowTick) {
     var expired = new ArrayList<Long>();
     waiting

@@ -7,9 +7,7 @@ import io.milena.raft.Message;
 import io.milena.raft.Snapshot;
 import java.util.Optional;
 
-/**
- * Handles append requests, heartbeats and snapshots on a follower (Raft, sections 5.3 and 7).
- */
+/** Handles append requests, heartbeats and snapshots on a follower (Raft, sections 5.3 and 7). */
 final class Following {
   private final Server server;
   private Optional<IncomingSnapshot> incoming = Optional.empty();

@@ -7,7 +7,8 @@ import io.milena.raft.Snapshot;
 import java.io.ByteArrayOutputStream;
 
 /**
- * A snapshot that is being received in chunks, in order. It is buffered in memory, as it is on the sender.
+ * A snapshot that is being received in chunks, in order. It is buffered in memory, as it is on the
+ * sender.
  */
 final class IncomingSnapshot {
   private final LogPosition position;
@@ -24,8 +25,9 @@ final class IncomingSnapshot {
   }
 
   /**
- * Returns whether the chunk belongs to this transfer. Another leader's snapshot at the same position may have different bytes.
- */
+   * Returns whether the chunk belongs to this transfer. Another leader's snapshot at the same
+   * position may have different bytes.
+   */
   boolean accepts(Message.SnapshotChunk chunk) {
     return position.equals(chunk.position())
         && totalBytes == chunk.totalBytes()

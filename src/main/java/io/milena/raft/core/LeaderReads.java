@@ -8,15 +8,19 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The read requests pending on a leader, which are confirmed by rounds of heartbeats (thesis, section 6.4). If a majority responds to a heartbeat that was sent after a request arrived, no newer leader can have committed anything before that request. Requests that arrive during a round wait for the next one.
+ * The read requests pending on a leader, which are confirmed by rounds of heartbeats (thesis,
+ * section 6.4). If a majority responds to a heartbeat that was sent after a request arrived, no
+ * newer leader can have committed anything before that request. Requests that arrive during a round
+ * wait for the next one.
  */
 final class LeaderReads {
   /**
- * A pending read request.
- * @param from the requesting node, either the leader itself or a follower
- * @param index the index that must be committed before the request completes
- * @param round the heartbeat round that must be confirmed
- */
+   * A pending read request.
+   *
+   * @param from the requesting node, either the leader itself or a follower
+   * @param index the index that must be committed before the request completes
+   * @param round the heartbeat round that must be confirmed
+   */
   record Pending(int from, long readId, long index, long round) {}
 
   private final ArrayDeque<Pending> pending = new ArrayDeque<>();
@@ -33,9 +37,10 @@ final class LeaderReads {
   }
 
   /**
- * Adds a request.
- * @return whether the caller must send heartbeats to start a round
- */
+   * Adds a request.
+   *
+   * @return whether the caller must send heartbeats to start a round
+   */
   boolean add(int from, long readId, long index) {
     boolean isIdle = round == confirmedRound;
     pending.addLast(new Pending(from, readId, index, round + 1));
@@ -45,9 +50,7 @@ final class LeaderReads {
     return isIdle;
   }
 
-  /**
- * Records that a server has responded to a heartbeat of the given round.
- */
+  /** Records that a server has responded to a heartbeat of the given round. */
   void answered(int nodeId, long answeredRound) {
     if (answeredRound == round && round > confirmedRound) {
       answered.add(nodeId);
@@ -55,9 +58,10 @@ final class LeaderReads {
   }
 
   /**
- * Confirms the current round if a majority has responded.
- * @return whether the caller must send heartbeats to start another round
- */
+   * Confirms the current round if a majority has responded.
+   *
+   * @return whether the caller must send heartbeats to start another round
+   */
   boolean confirm(Membership membership, int self) {
     if (round == confirmedRound) {
       return false;
@@ -74,9 +78,7 @@ final class LeaderReads {
     return isMore;
   }
 
-  /**
- * Removes and returns the requests whose round is confirmed and whose index is committed.
- */
+  /** Removes and returns the requests whose round is confirmed and whose index is committed. */
   List<Pending> takeReady(long commitIndex) {
     var ready = new ArrayList<Pending>();
     while (!pending.isEmpty()
@@ -87,9 +89,7 @@ final class LeaderReads {
     return ready;
   }
 
-  /**
- * Removes and returns all requests so that the caller can reject them.
- */
+  /** Removes and returns all requests so that the caller can reject them. */
   List<Pending> takeAll() {
     var all = List.copyOf(pending);
     pending.clear();

@@ -15,7 +15,8 @@ import java.util.List;
 import java.util.OptionalInt;
 
 /**
- * Implements the leader's duties: replicating and committing entries, checking that it still has a majority, and transferring leadership.
+ * Implements the leader's duties: replicating and committing entries, checking that it still has a
+ * majority, and transferring leadership.
  */
 final class Leading {
   private final Server server;
@@ -24,9 +25,7 @@ final class Leading {
     this.server = server;
   }
 
-  /**
- * Makes this server the leader after it has won an election.
- */
+  /** Makes this server the leader after it has won an election. */
   void start() {
     var leader = new Leader(server.log.lastIndex() + 1, server.nowTick);
     for (long index = server.log.commitIndex() + 1; index <= server.log.lastIndex(); index++) {
@@ -55,8 +54,9 @@ final class Leading {
   }
 
   /**
- * Appends an entry unless the limit on uncommitted bytes is reached or a leadership transfer is in progress.
- */
+   * Appends an entry unless the limit on uncommitted bytes is reached or a leadership transfer is
+   * in progress.
+   */
   ProposalOutcome propose(Leader leader, long proposalId, EntryPayload payload) {
     if (leader.transferTarget.isPresent()) {
       return refused(proposalId, ProposalOutcome.Reason.TRANSFERRING);
@@ -71,9 +71,7 @@ final class Leading {
     return new ProposalOutcome.Appended(proposalId, server.log.last());
   }
 
-  /**
- * Changes the membership, one server and one change at a time (thesis, section 4.1).
- */
+  /** Changes the membership, one server and one change at a time (thesis, section 4.1). */
   ProposalOutcome changeMembership(Leader leader, long proposalId, MembershipChange change) {
     Membership now = server.log.membership();
     Membership after = now.with(change);
@@ -115,9 +113,7 @@ final class Leading {
     }
   }
 
-  /**
- * Records that this server's own log is durable up to the given index.
- */
+  /** Records that this server's own log is durable up to the given index. */
   void durable(Leader leader, long index) {
     leader.durableIndex = Math.max(leader.durableIndex, index);
     commit(leader);
@@ -188,9 +184,7 @@ final class Leading {
     confirmReads(leader);
   }
 
-  /**
- * Sends new entries and the new commit index to the followers. Called at the end of a step.
- */
+  /** Sends new entries and the new commit index to the followers. Called at the end of a step. */
   void flush(Leader leader) {
     if (!leader.hasNews) {
       return;
@@ -202,9 +196,7 @@ final class Leading {
     });
   }
 
-  /**
- * Completes the reads that have become ready.
- */
+  /** Completes the reads that have become ready. */
   void answerReads(Leader leader) {
     for (LeaderReads.Pending read : leader.reads.takeReady(server.log.commitIndex())) {
       if (read.from() == server.self()) {
@@ -245,8 +237,9 @@ final class Leading {
   }
 
   /**
- * Resigns after this server was removed from the voters, and prompts the most up-to-date voter to take over.
- */
+   * Resigns after this server was removed from the voters, and prompts the most up-to-date voter to
+   * take over.
+   */
   private void resign(Leader leader) {
     flush(leader);
     int successor = furthestVoter(leader);
@@ -327,9 +320,7 @@ final class Leading {
                 ticksSilent)));
   }
 
-  /**
- * Sends a peer as many pending entries as flow control allows.
- */
+  /** Sends a peer as many pending entries as flow control allows. */
   private void replicateTo(Leader leader, int to) {
     Progress peer = leader.peers.get(to);
     if (server.role() != leader || peer == null) {

@@ -49,9 +49,7 @@ final class Outbox {
     install = Optional.of(received);
   }
 
-  /**
- * Passes the snapshot that is already durable to the state machine at startup.
- */
+  /** Passes the snapshot that is already durable to the state machine at startup. */
   void restore(Snapshot durable) {
     install = Optional.of(durable);
   }
@@ -75,9 +73,7 @@ final class Outbox {
         || !entries.isEmpty();
   }
 
-  /**
- * Returns the collected effects and clears the outbox.
- */
+  /** Returns the collected effects and clears the outbox. */
   Effects take(List<Entry> apply) {
     Persist persist =
         mustPersist()

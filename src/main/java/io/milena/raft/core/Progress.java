@@ -10,21 +10,13 @@ import java.util.ArrayDeque;
  * <p>Invariant: {@code match < next}.
  */
 final class Progress {
-  /**
- * The way in which entries are sent to the peer.
- */
+  /** The way in which entries are sent to the peer. */
   enum State {
-    /**
- * One request is sent at a time, until the last index at which the logs match is found.
- */
+    /** One request is sent at a time, until the last index at which the logs match is found. */
     PROBE,
-    /**
- * Requests are pipelined, up to the in-flight limit.
- */
+    /** Requests are pipelined, up to the in-flight limit. */
     REPLICATE,
-    /**
- * No entries are sent. The peer receives a snapshot in chunks.
- */
+    /** No entries are sent. The peer receives a snapshot in chunks. */
     SNAPSHOT
   }
 
@@ -34,22 +26,19 @@ final class Progress {
   private long match;
   private long next;
 
-  /**
- * The tick of the peer's last response, or {@link #NEVER}.
- */
+  /** The tick of the peer's last response, or {@link #NEVER}. */
   private long heardTick = NEVER;
 
   /**
- * Whether a request (in PROBE) or a chunk (in SNAPSHOT) is in flight. A heartbeat response clears the flag.
- */
+   * Whether a request (in PROBE) or a chunk (in SNAPSHOT) is in flight. A heartbeat response clears
+   * the flag.
+   */
   private boolean waiting;
 
   private Snapshot sending = Snapshot.bootstrap(Membership.EMPTY);
   private long sentBytes;
 
-  /**
- * The last index of each append request in flight, oldest first.
- */
+  /** The last index of each append request in flight, oldest first. */
   private final ArrayDeque<Long> inflight = new ArrayDeque<>();
 
   private final int inflightMax;
@@ -96,13 +85,15 @@ final class Progress {
           inflight.addLast(lastIndex);
         }
       }
-      case SNAPSHOT -> throw new IllegalStateException("Cannot send entries while a snapshot is being sent");
+      case SNAPSHOT ->
+          throw new IllegalStateException("Cannot send entries while a snapshot is being sent");
     }
   }
 
   /**
- * Records that the peer has all entries up to the index, and returns whether its match index advanced.
- */
+   * Records that the peer has all entries up to the index, and returns whether its match index
+   * advanced.
+   */
   boolean acknowledged(long index) {
     boolean isNews = index > match;
     match = Math.max(match, index);
@@ -118,9 +109,10 @@ final class Progress {
   }
 
   /**
- * Records that the peer's log does not match at {@code rejectedIndex}.
- * @return false if the rejection is stale
- */
+   * Records that the peer's log does not match at {@code rejectedIndex}.
+   *
+   * @return false if the rejection is stale
+   */
   boolean rejected(long rejectedIndex, long possibleMatch) {
     return switch (state) {
       case REPLICATE -> {
@@ -152,8 +144,8 @@ final class Progress {
   }
 
   /**
- * Handles a heartbeat response. Requests in flight may have been lost, so one more may be sent.
- */
+   * Handles a heartbeat response. Requests in flight may have been lost, so one more may be sent.
+   */
   void heartbeatAnswered() {
     waiting = false;
     if (inflight.size() >= inflightMax) {
@@ -191,7 +183,14 @@ final class Progress {
   void checkInvariants(long lastIndex) {
     if (match >= next || match > lastIndex || inflight.size() > inflightMax) {
       throw new IllegalStateException(
-          "Invalid progress in state " + state + ": match " + match + ", next " + next + ", last index " + lastIndex);
+          "Invalid progress in state "
+              + state
+              + ": match "
+              + match
+              + ", next "
+              + next
+              + ", last index "
+              + lastIndex);
     }
   }
 

@@ -20,11 +20,18 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * One server of a Raft quorum, implemented as a deterministic state machine that turns inputs and logical ticks into {@link Effects}. It uses no clock, threads, disk or network, so the same inputs and seed produce the same effects.
+ * One server of a Raft quorum, implemented as a deterministic state machine that turns inputs and
+ * logical ticks into {@link Effects}. It uses no clock, threads, disk or network, so the same
+ * inputs and seed produce the same effects.
  *
- * <p>To use it, construct it from the {@link DurableState} recovered from disk, call {@link #start} once, and then call {@link #step} for every event. Carry out the effects of each call in order (see {@link Effects}). This class is not thread-safe.
+ * <p>To use it, construct it from the {@link DurableState} recovered from disk, call {@link #start}
+ * once, and then call {@link #step} for every event. Carry out the effects of each call in order
+ * (see {@link Effects}). This class is not thread-safe.
  *
- * <p>In the comments, "Raft" refers to Ongaro and Ousterhout, <em>In Search of an Understandable Consensus Algorithm</em> (extended version), and "thesis" to Ongaro, <em>Consensus: Bridging Theory and Practice</em>. A Raft term is called an epoch, as in Kafka. A violated invariant throws {@link IllegalStateException}, after which the server must be stopped.
+ * <p>In the comments, "Raft" refers to Ongaro and Ousterhout, <em>In Search of an Understandable
+ * Consensus Algorithm</em> (extended version), and "thesis" to Ongaro, <em>Consensus: Bridging
+ * Theory and Practice</em>. A Raft term is called an epoch, as in Kafka. A violated invariant
+ * throws {@link IllegalStateException}, after which the server must be stopped.
  */
 public final class RaftCore {
   private final Server server;
@@ -33,17 +40,19 @@ public final class RaftCore {
   private final Elections elections;
 
   /**
- * A {@link Persist} that is not yet acknowledged, and the end of the log that it makes durable.
- */
+   * A {@link Persist} that is not yet acknowledged, and the end of the log that it makes durable.
+   */
   private record Unacknowledged(long sequence, int epoch, long lastIndex) {}
 
   private final ArrayDeque<Unacknowledged> unacknowledged = new ArrayDeque<>();
 
   /**
- * Creates a server from its recovered state.
- * @param durable the state that earlier incarnations made durable
- * @param seed the random seed for election timeouts, which must differ between incarnations and between nodes
- */
+   * Creates a server from its recovered state.
+   *
+   * @param durable the state that earlier incarnations made durable
+   * @param seed the random seed for election timeouts, which must differ between incarnations and
+   *     between nodes
+   */
   public RaftCore(RaftConfig config, DurableState durable, long seed) {
     server = new Server(config, durable, seed);
     leading = new Leading(server);
@@ -52,8 +61,9 @@ public final class RaftCore {
   }
 
   /**
- * Restores the state machine from the durable snapshot and, if this server is the sole voter, makes it the leader immediately. Must be called once, before the first step.
- */
+   * Restores the state machine from the durable snapshot and, if this server is the sole voter,
+   * makes it the leader immediately. Must be called once, before the first step.
+   */
   public Effects start() {
     if (server.log.snapshot().position().index() > 0) {
       server.out.restore(server.log.snapshot());
@@ -62,9 +72,7 @@ public final class RaftCore {
     return finish();
   }
 
-  /**
- * Processes one input and returns its effects.
- */
+  /** Processes one input and returns its effects. */
   public Effects step(Input input) {
     accept(input);
     return finish();
@@ -78,46 +86,48 @@ public final class RaftCore {
     return server.epoch();
   }
 
-  /**
- * Returns the leader of this epoch as known to this server, or {@link HardState#NOBODY}.
- */
+  /** Returns the leader of this epoch as known to this server, or {@link HardState#NOBODY}. */
   public int leaderId() {
     return server.leaderId();
   }
 
-  /**
- * Returns whether this server considers itself the leader. A newer leader may already exist.
- */
+  /** Returns whether this server considers itself the leader. A newer leader may already exist. */
   public boolean isLeader() {
     return server.role() instanceof Leader;
   }
 
   /**
- * Returns the number of ticks since the leader, which may be this server, was last known to be in contact with a majority.
- */
+   * Returns the number of ticks since the leader, which may be this server, was last known to be in
+   * contact with a majority.
+   */
   public int ticksSilent() {
     return server.ticksSilent;
   }
 
   /**
- * Returns the number of ticks during which this server has nothing to do unless a message arrives. For a follower with a leader and no pending reads, this is the time until its election timeout. In all other cases it is 0.
- */
+   * Returns the number of ticks during which this server has nothing to do unless a message
+   * arrives. For a follower with a leader and no pending reads, this is the time until its election
+   * timeout. In all other cases it is 0.
+   */
   public int ticksAtRest() {
     boolean follows = server.role() instanceof Follower && server.leaderId() != HardState.NOBODY;
     return follows && server.reads.size() == 0 ? server.ticksToElection() : 0;
   }
 
   /**
- * Returns whether this server is the leader and has passed everything that earlier leaders committed to the state machine. Only then is the state machine a valid basis for decisions.
- */
+   * Returns whether this server is the leader and has passed everything that earlier leaders
+   * committed to the state machine. Only then is the state machine a valid basis for decisions.
+   */
   public boolean isLeaderUpToDate() {
     return server.role() instanceof Leader leader
         && server.log.appliedIndex() >= leader.epochStartIndex;
   }
 
   /**
- * Returns whether this server is an {@linkplain #isLeaderUpToDate up-to-date leader} with no leadership transfer in progress. Proposals are rejected during a transfer, which lasts at most one election timeout.
- */
+   * Returns whether this server is an {@linkplain #isLeaderUpToDate up-to-date leader} with no
+   * leadership transfer in progress. Proposals are rejected during a transfer, which lasts at most
+   * one election timeout.
+   */
   public boolean takesProposals() {
     return isLeaderUpToDate()
         && server.role() instanceof Leader leader
@@ -125,22 +135,19 @@ public final class RaftCore {
   }
 
   /**
- * Returns whether the last membership change is still uncommitted, in which case the leader rejects further changes.
- */
+   * Returns whether the last membership change is still uncommitted, in which case the leader
+   * rejects further changes.
+   */
   public boolean isMembershipChanging() {
     return server.log.membershipIndex() > server.log.commitIndex();
   }
 
-  /**
- * Returns the latest membership in the log, whether or not it is committed.
- */
+  /** Returns the latest membership in the log, whether or not it is committed. */
   public Membership membership() {
     return server.log.membership();
   }
 
-  /**
- * Returns the current status of this server. Allocates an object for each peer.
- */
+  /** Returns the current status of this server. Allocates an object for each peer. */
   public RaftStatus status() {
     Map<Integer, RaftStatus.Peer> peers = new HashMap<>();
     if (server.role() instanceof Leader leader) {
@@ -171,15 +178,14 @@ public final class RaftCore {
   }
 
   /**
- * Throws if this server's state is inconsistent. Scans the in-memory log, so it is intended for tests.
- */
+   * Throws if this server's state is inconsistent. Scans the in-memory log, so it is intended for
+   * tests.
+   */
   public void checkInvariants() {
     server.checkInvariants();
   }
 
-  /**
- * Returns the log, for tests that check invariants across all servers of a quorum.
- */
+  /** Returns the log, for tests that check invariants across all servers of a quorum. */
   RaftLog log() {
     return server.log;
   }
@@ -267,7 +273,10 @@ public final class RaftCore {
   private void snapshotTaken(long index, byte[] data) {
     if (index > server.log.appliedIndex()) {
       throw new IllegalArgumentException(
-          "Cannot take a snapshot at index " + index + ": the last applied index is " + server.log.appliedIndex());
+          "Cannot take a snapshot at index "
+              + index
+              + ": the last applied index is "
+              + server.log.appliedIndex());
     }
     if (index > server.log.snapshot().position().index()) {
       server.out.snapshotTaken(server.log.compact(index, data, server.config.retainedEntries()));
@@ -338,9 +347,10 @@ public final class RaftCore {
   }
 
   /**
- * Moves to the message's epoch if it is newer, and filters out messages from older epochs.
- * @return whether the message should be processed
- */
+   * Moves to the message's epoch if it is newer, and filters out messages from older epochs.
+   *
+   * @return whether the message should be processed
+   */
   private boolean enterEpochOf(int from, Message message) {
     return switch (message) {
       case Message.PreVoteRequest _ -> true;

@@ -12,7 +12,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * A server's in-memory log. It consists of a snapshot, all entries after the snapshot, and some entries before it that are retained for slow followers.
+ * A server's in-memory log. It consists of a snapshot, all entries after the snapshot, and some
+ * entries before it that are retained for slow followers.
  *
  * <p>Invariant: {@code base.index <= snapshot.index <= applied <= commit <= last}.
  */
@@ -25,8 +26,9 @@ final class RaftLog {
   private final ArrayList<Entry> entries;
 
   /**
- * The memberships by the index at which each took effect. The first is the snapshot's membership or an older one.
- */
+   * The memberships by the index at which each took effect. The first is the snapshot's membership
+   * or an older one.
+   */
   private final TreeMap<Long, Membership> memberships = new TreeMap<>();
 
   private long commitIndex;
@@ -71,30 +73,28 @@ final class RaftLog {
   }
 
   /**
- * Returns whether a node is a voter in the latest membership, or in an earlier one that may still be the latest committed membership.
- */
+   * Returns whether a node is a voter in the latest membership, or in an earlier one that may still
+   * be the latest committed membership.
+   */
   boolean mayBeVoter(int nodeId) {
     return memberships.tailMap(memberships.floorKey(commitIndex), true).values().stream()
         .anyMatch(membership -> membership.voters().contains(nodeId));
   }
 
-  /**
- * Returns the index at which the current membership took effect.
- */
+  /** Returns the index at which the current membership took effect. */
   long membershipIndex() {
     return memberships.lastKey();
   }
 
   /**
- * Returns whether the index is between the base and the end of the log, so that its epoch is known.
- */
+   * Returns whether the index is between the base and the end of the log, so that its epoch is
+   * known.
+   */
   boolean covers(long index) {
     return index >= base.index() && index <= lastIndex();
   }
 
-  /**
- * Returns the epoch at an index that the log {@linkplain #covers covers}.
- */
+  /** Returns the epoch at an index that the log {@linkplain #covers covers}. */
   int epochAt(long index) {
     return index == base.index() ? base.epoch() : entry(index).epoch();
   }
@@ -108,8 +108,10 @@ final class RaftLog {
   }
 
   /**
- * Returns the last position at or before {@code bound} at which this log could match a log that contains {@code bound}. This skips all entries of a conflicting epoch in one step (Raft, end of section 5.3).
- */
+   * Returns the last position at or before {@code bound} at which this log could match a log that
+   * contains {@code bound}. This skips all entries of a conflicting epoch in one step (Raft, end of
+   * section 5.3).
+   */
   LogPosition lastPossibleMatch(LogPosition bound) {
     long index = Math.min(bound.index(), lastIndex());
     while (index > base.index() && epochAt(index) > bound.epoch()) {
@@ -119,8 +121,9 @@ final class RaftLog {
   }
 
   /**
- * Returns up to {@code maxBytes} of entries starting at {@code from}, but at least one entry if there is any.
- */
+   * Returns up to {@code maxBytes} of entries starting at {@code from}, but at least one entry if
+   * there is any.
+   */
   List<Entry> slice(long from, int maxBytes) {
     int start = offset(from);
     int end = start;
@@ -147,9 +150,7 @@ final class RaftLog {
     noteMembership(entry);
   }
 
-  /**
- * Removes the entries at and after the index. Committed entries must never be removed.
- */
+  /** Removes the entries at and after the index. Committed entries must never be removed. */
   void truncateFrom(long index) {
     if (index <= commitIndex) {
       throw new IllegalStateException(
@@ -159,9 +160,7 @@ final class RaftLog {
     memberships.tailMap(index, true).clear();
   }
 
-  /**
- * Advances the commit index. A lower index is ignored.
- */
+  /** Advances the commit index. A lower index is ignored. */
   void commitTo(long index) {
     if (index > lastIndex()) {
       throw new IllegalStateException("Cannot commit " + index + ": the log ends at " + last());
@@ -169,9 +168,7 @@ final class RaftLog {
     commitIndex = Math.max(commitIndex, index);
   }
 
-  /**
- * Returns the committed entries that were not returned before, and marks them as applied.
- */
+  /** Returns the committed entries that were not returned before, and marks them as applied. */
   List<Entry> takeCommitted() {
     if (appliedIndex == commitIndex) {
       return List.of();
@@ -181,9 +178,7 @@ final class RaftLog {
     return taken;
   }
 
-  /**
- * Replaces the whole log with a snapshot from another server.
- */
+  /** Replaces the whole log with a snapshot from another server. */
   void install(Snapshot newSnapshot) {
     snapshot = newSnapshot;
     base = newSnapshot.position();
@@ -195,8 +190,9 @@ final class RaftLog {
   }
 
   /**
- * Records this server's own snapshot and discards the entries that it covers, except for the last {@code retainedEntries}.
- */
+   * Records this server's own snapshot and discards the entries that it covers, except for the last
+   * {@code retainedEntries}.
+   */
   Snapshot compact(long index, byte[] data, int retainedEntries) {
     snapshot = new Snapshot(positionAt(index), memberships.floorEntry(index).getValue(), data);
     long newBase = index - retainedEntries;

@@ -11,9 +11,11 @@ import io.milena.raft.ReadOutcome;
 import java.util.SplittableRandom;
 
 /**
- * The state that the election, leader and follower rules share. All role and epoch transitions go through this class.
+ * The state that the election, leader and follower rules share. All role and epoch transitions go
+ * through this class.
  *
- * <p>Invariants: no message in the outbox reflects a newer state than the hard state, and {@code hardState.epoch() >= log.last().epoch()}.
+ * <p>Invariants: no message in the outbox reflects a newer state than the hard state, and {@code
+ * hardState.epoch() >= log.last().epoch()}.
  */
 final class Server {
   final RaftConfig config;
@@ -24,19 +26,17 @@ final class Server {
   private HardState hardState;
   private Role role = new Follower(NOBODY);
 
-  /**
- * The number of ticks since this server started.
- */
+  /** The number of ticks since this server started. */
   long nowTick;
 
   /**
- * The election timer. On a leader, it counts the ticks since the last contact with a majority. On other servers, it counts the ticks since the last message from a leader of this epoch that had a majority, the last granted vote or the start of a campaign.
- */
+   * The election timer. On a leader, it counts the ticks since the last contact with a majority. On
+   * other servers, it counts the ticks since the last message from a leader of this epoch that had
+   * a majority, the last granted vote or the start of a campaign.
+   */
   int ticksSilent;
 
-  /**
- * The value of the election timer at which a follower campaigns and a leader resigns.
- */
+  /** The value of the election timer at which a follower campaigns and a leader resigns. */
   private int electionTimeoutTicks;
 
   Server(RaftConfig config, DurableState durable, long seed) {
@@ -64,9 +64,7 @@ final class Server {
     return role;
   }
 
-  /**
- * Returns the leader of this epoch, if known.
- */
+  /** Returns the leader of this epoch, if known. */
   int leaderId() {
     return switch (role) {
       case Follower(int leaderId) -> leaderId;
@@ -80,8 +78,9 @@ final class Server {
   }
 
   /**
- * Returns whether this server may stand for election. A server whose removal is not committed yet still may, because its log may be the only one that can win (thesis, section 4.2.2).
- */
+   * Returns whether this server may stand for election. A server whose removal is not committed yet
+   * still may, because its log may be the only one that can win (thesis, section 4.2.2).
+   */
   boolean mayCampaign() {
     return log.mayBeVoter(self());
   }
@@ -90,23 +89,17 @@ final class Server {
     return ticksToElection() == 0;
   }
 
-  /**
- * Returns the number of ticks until the election timeout expires.
- */
+  /** Returns the number of ticks until the election timeout expires. */
   int ticksToElection() {
     return Math.max(0, electionTimeoutTicks - ticksSilent);
   }
 
-  /**
- * Returns whether a peer of this leader has responded within the last election timeout.
- */
+  /** Returns whether a peer of this leader has responded within the last election timeout. */
   boolean isActive(Progress peer) {
     return peer.heardTick() > nowTick - config.electionTicks();
   }
 
-  /**
- * Restarts the election timer with exactly the given timeout.
- */
+  /** Restarts the election timer with exactly the given timeout. */
   void electionIn(int ticks) {
     ticksSilent = 0;
     electionTimeoutTicks = ticks;
@@ -128,9 +121,7 @@ final class Server {
     }
   }
 
-  /**
- * Becomes a follower in the current or a newer epoch. The leader may be unknown.
- */
+  /** Becomes a follower in the current or a newer epoch. The leader may be unknown. */
   void becomeFollower(int epoch, int leaderId) {
     if (epoch > epoch()) {
       setHardState(new HardState(epoch, NOBODY));
@@ -145,9 +136,7 @@ final class Server {
     drawElectionTimeout();
   }
 
-  /**
- * Enters a new epoch and votes for this server.
- */
+  /** Enters a new epoch and votes for this server. */
   void becomeCandidate(Candidate candidate) {
     setHardState(new HardState(epoch() + 1, self()));
     role = candidate;
@@ -160,8 +149,9 @@ final class Server {
   }
 
   /**
- * Votes for the candidate and restarts the election timer, so that this server does not compete with it.
- */
+   * Votes for the candidate and restarts the election timer, so that this server does not compete
+   * with it.
+   */
   void voteFor(int candidate) {
     setHardState(new HardState(epoch(), candidate));
     if (role instanceof PreCandidate) {
@@ -197,11 +187,15 @@ final class Server {
     check(epoch() >= log.last().epoch(), "the log has a newer epoch than the hard state");
     switch (role) {
       case Follower(int leaderId) -> check(leaderId != self(), "the follower is its own leader");
-      case PreCandidate(var granted) -> check(granted.contains(self()), "the pre-candidate lacks its own pre-vote");
+      case PreCandidate(var granted) ->
+          check(granted.contains(self()), "the pre-candidate lacks its own pre-vote");
       case Candidate(var granted, _) ->
-          check(granted.contains(self()) && votedFor() == self(), "the candidate lacks its own vote");
+          check(
+              granted.contains(self()) && votedFor() == self(), "the candidate lacks its own vote");
       case Leader leader -> {
-        check(leader.epochStartIndex <= log.lastIndex(), "the leader's first entry is missing from its log");
+        check(
+            leader.epochStartIndex <= log.lastIndex(),
+            "the leader's first entry is missing from its log");
         check(leader.durableIndex <= log.lastIndex(), "the durable index exceeds the last index");
         check(votedFor() == self(), "the leader lacks its own vote");
         leader.peers.values().forEach(peer -> peer.checkInvariants(log.lastIndex()));

@@ -14,16 +14,19 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hands out producer ids that no other node gets, from blocks that the metadata group allots. The
- * next block is asked for while the current one still has ids, so that callers rarely wait. Any
- * thread may call it.
+ * Allocates producer IDs that are unique in the cluster, from blocks that the metadata quorum
+ * assigns to this node. The next block is requested before the current one is exhausted, so callers
+ * rarely wait. This class is thread-safe.
  */
 public final class ProducerIds {
 
-  /** Callers that may wait for a block at a time; further ones are told to come again. */
+  /**
+   * The maximum number of callers that can wait for a block. Further ones fail with a retriable
+   * error.
+   */
   public static final int WAITING_COUNT_MAX = 10_000;
 
-  /** The next block is asked for when this part of the current one is left: a tenth, as Kafka. */
+  /** The next block is requested when a tenth of the current one is left, as in Kafka. */
   private static final int PREFETCH_DIVISOR = 10;
 
   private final MetadataService metadata;
@@ -31,14 +34,17 @@ public final class ProducerIds {
   private final LongSupplier nodeEpoch;
 
   private final Object lock = new Object();
-  // All below: guarded by lock.
+  // The fields below are guarded by lock.
   private final Queue<CompletableFuture<Long>> waiting = new ArrayDeque<>();
   private Block current = Block.EMPTY;
   private Block following = Block.EMPTY;
   private boolean asking;
   private Set<Long> excluded = Set.of();
 
-  /** Ids from {@code next} to {@code end}, exclusive, of a block that had {@code size}. */
+  /**
+   * The remaining IDs, from {@code next} to {@code end} (exclusive), of a block that originally had
+   * {@code size} IDs.
+   */
   private record Block(long next, long end, long size) {
     static final Block EMPTY = new Block(0, 0, 0);
 
@@ -52,7 +58,8 @@ public final class ProducerIds {
   }
 
   /**
-   * @param nodeEpoch the epoch of this process's own registration, asked for at every allocation
+   * @param nodeEpoch supplies the epoch of this process's node registration. It is called for every
+   *     block request.
    */
   public ProducerIds(MetadataService metadata, int nodeId, LongSupplier nodeEpoch) {
     this.metadata = metadata;
@@ -70,14 +77,16 @@ public final class ProducerIds {
     }
   }
 
-  /** Asks for the first block, so that the first producer does not wait. */
+  /** Requests the first block, so that the first producer does not have to wait. */
   public void prefetch() {
     askIfLow();
   }
 
   /**
-   * @return an id never returned before, in this cluster; fails with {@link
-   *     CoordinatorLoadInProgressException}, which clients retry, when no block could be had
+   * Allocates a producer ID.
+   *
+   * @return an ID that has never been returned in this cluster. If no block is available, the stage
+   *     fails with {@link CoordinatorLoadInProgressException}, which clients retry.
    */
   public CompletionStage<Long> next() {
     CompletableFuture<Long> result = new CompletableFuture<>();
@@ -100,7 +109,7 @@ public final class ProducerIds {
     return result;
   }
 
-  /** The next id, or -1 when there is none; with the lock held. */
+  /** Returns the next ID, or -1 if none is available. The caller must hold the lock. */
   private long take() {
     long id = takeFromBlocks();
     while (id >= 0 && excluded.contains(id)) {
@@ -135,7 +144,8 @@ public final class ProducerIds {
   }
 
   /**
-   * @param reply null when none came in time; the ids, if they were allotted, are then never used
+   * @param reply the reply, or null after a timeout. If a block was allocated in that case, its IDs
+   *     are never used.
    */
   private void onReply(MetadataReply.@Nullable ProducerIdBlock reply) {
     Queue<Runnable> completions = new ArrayDeque<>();
@@ -165,6 +175,7 @@ public final class ProducerIds {
 
   private static CoordinatorLoadInProgressException noBlock() {
     return new CoordinatorLoadInProgressException(
-        "No producer ids are at hand: the metadata group has not allotted any yet");
+        "No producer IDs are available: the metadata quorum has not allocated a block to this node"
+            + " yet");
   }
 }

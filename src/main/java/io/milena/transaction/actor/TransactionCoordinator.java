@@ -22,8 +22,9 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.protocol.Message;
 
 /**
- * The transaction coordinator of a node: {@link Coordinator} for transactional ids. Any thread. Its
- * answers never fail.
+ * The transaction coordinator of a node, which is a {@link Coordinator} for transactional IDs. This
+ * class is thread-safe. The stages that it returns never complete exceptionally; errors are
+ * reported in the responses.
  */
 public final class TransactionCoordinator {
 
@@ -43,33 +44,39 @@ public final class TransactionCoordinator {
     this.producerIds = producerIds;
   }
 
-  /** The actor that keeps up with leaderships; to be spawned once in the node's actor system. */
+  /**
+   * Returns the behavior of the actor that tracks partition leadership. It must be spawned once in
+   * the node's actor system.
+   */
   public Behavior<?> behavior() {
     return coordinator.behavior();
   }
 
-  /** The topic that transactional ids are stored in. */
+  /** Returns the topic that stores the transaction state. */
   public CoordinatorTopic topic() {
     return coordinator.topic();
   }
 
-  /** {@link Coordinator#ask}; an empty transactional id is refused with INVALID_REQUEST. */
+  /**
+   * Sends a request to a transactional ID; see {@link Coordinator#ask}. An empty transactional ID
+   * is rejected with INVALID_REQUEST.
+   */
   public <A extends Message> CompletionStage<A> ask(TransactionRequest<A> request) {
     return request.transactionalId().isEmpty()
         ? CompletableFuture.completedFuture(request.refusal(Errors.INVALID_REQUEST))
         : coordinator.ask(request);
   }
 
-  /** A producer begins with a transactional id, or goes on after an error. */
+  /** Initializes a transactional producer that is starting or recovering from an error. */
   public CompletionStage<InitProducerIdResponseData> initProducer(InitProducerIdRequestData data) {
     return withProducerId(
         true, producerId -> new TransactionRequest.InitProducer(data, producerId));
   }
 
   /**
-   * A transaction is to count, or not.
+   * Commits or aborts a transaction.
    *
-   * @param version of transactions that the client speaks
+   * @param version the client's transaction version
    */
   public CompletionStage<EndTxnResponseData> end(EndTxnRequestData data, short version) {
     return withProducerId(
@@ -77,7 +84,10 @@ public final class TransactionCoordinator {
         producerId -> new TransactionRequest.End(data, version, producerId));
   }
 
-  /** Asks with an id that no producer has, where one may be needed: there are plenty. */
+  /**
+   * Sends a request, first allocating a spare producer ID if one may be needed. IDs are plentiful,
+   * so an unused one does no harm.
+   */
   private <A extends Message> CompletionStage<A> withProducerId(
       boolean needed, LongFunction<TransactionRequest<A>> request) {
     if (!needed) {
@@ -99,12 +109,12 @@ public final class TransactionCoordinator {
         .thenCompose(answer -> answer);
   }
 
-  /** {@link Coordinator#isLoading}. */
+  /** Returns whether any partition is still loading; see {@link Coordinator#isLoading}. */
   public boolean isLoading() {
     return coordinator.isLoading();
   }
 
-  /** What every transactional id does that this node coordinates. */
+  /** Returns the state of all transactional IDs that this node coordinates. */
   public List<TransactionRecord.Stored> list() {
     return coordinator.list(TransactionRecord.Stored.class);
   }

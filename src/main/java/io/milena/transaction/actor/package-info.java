@@ -1,4 +1,4 @@
-/** The transaction coordinator of a node, and the producer ids that it hands out. */
+/** The transaction coordinator of a node, and its producer ID allocator. */
 @NullMarked
 package io.milena.transaction.actor;
 
