@@ -26,8 +26,8 @@ final class Follower {
   long caughtUpNanos;
 
   /**
-   * The log end offset that it last reported while out of the ISR, or {@link #UNKNOWN}. Unlike
-   * {@link #logEndOffset}, this offset decreases when the follower is rebuilt.
+   * The log end offset that it last reported, if that was within the compacted part of the leader's
+   * log, or else {@link #UNKNOWN}. Unlike {@link #logEndOffset}, it decreases during a rebuild.
    */
   long catchUpOffset = UNKNOWN;
 
@@ -73,10 +73,6 @@ final class Follower {
     } else if (leaderEndWhenFetched >= 0 && keptEndOffset >= leaderEndWhenFetched) {
       // It has what the leader had at the fetch before this one.
       caughtUpNanos = later(caughtUpNanos, fetchedNanos);
-    }
-    if (!inSync && position.logEndOffset() != catchUpOffset) {
-      catchUpOffset = position.logEndOffset();
-      catchUpNanos = position.nowNanos();
     }
     fetchedNanos = position.nowNanos();
     leaderEndWhenFetched = leaderEndOffset;

@@ -102,7 +102,6 @@ public final class LeaderProgress {
       boolean inSync = inSyncReplicas.contains(node);
       if (inSync) {
         follower.joining = false;
-        follower.catchUpOffset = Follower.UNKNOWN;
       }
       if (inSync != follower.inSync) {
         follower.reported = false;
@@ -204,6 +203,20 @@ public final class LeaderProgress {
       }
     }
     return smallest;
+  }
+
+  /**
+   * Records whether a follower is copying the compacted part of the log, for {@link #purgeLimit}. A
+   * follower that stops after it has passed that part does not delay any purge.
+   */
+  public void trackCatchUp(FollowerPosition position, long compactedOffset) {
+    Follower follower = find(position.nodeId());
+    long offset =
+        position.logEndOffset() < compactedOffset ? position.logEndOffset() : Follower.UNKNOWN;
+    if (follower != null && follower.catchUpOffset != offset) {
+      follower.catchUpOffset = offset;
+      follower.catchUpNanos = position.nowNanos();
+    }
   }
 
   /**

@@ -343,6 +343,7 @@ public final class ReplicaCore {
     if (current == null || position.leaderEpoch() != leaderEpoch) {
       return false;
     }
+    current.trackCatchUp(position, log.view().compaction().compactedOffset());
     boolean moved = current.onFollower(position);
     if (moved) {
       followProgress(current);

@@ -288,6 +288,18 @@ class CompactedCopyTest {
   }
 
   @Test
+  void followerThatFetchedWhileShuttingDownDoesNotDelayPurges() throws Exception {
+    Cluster nodes = new Cluster();
+    nodes.a.put(3);
+    nodes.c.catchUp();
+    nodes.a.delete(1);
+
+    nodes.a.purge();
+
+    assertThat(nodes.a.log.view().compaction().purgeCount()).isOne();
+  }
+
+  @Test
   void compactionThatStartedBeforeACatchUpDoesNotPurge() throws Exception {
     Cluster nodes = new Cluster();
     nodes.a.delete(1);
