@@ -83,7 +83,7 @@ public final class ServerPlugins implements AutoCloseable {
                   PATH_CONFIG,
                   setting.equals(PluginAuthorizer.CONFIG)
                       ? ", or use org.apache.kafka.metadata.authorizer.StandardAuthorizer for the"
-                            + " built-in ACLs"
+                          + " built-in ACLs"
                       : ", or remove the setting"));
     } catch (ClassCastException wrongType) {
       throw new ConfigException(
