@@ -12,6 +12,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
 
 /**
  * Kafka's checkpoint files: text, replaced as a whole.
@@ -63,6 +64,25 @@ public final class CheckpointFile {
     offsets.forEach((partition, offset) ->
         lines.add(partition.topic() + " " + partition.partition() + " " + offset));
     AtomicFileWriter.write(file, text(lines));
+  }
+
+  /** Reads lines of a topic name and its ID. A missing file has no entries. */
+  static Map<String, Uuid> readTopicIds(Path file) throws IOException {
+    Map<String, Uuid> ids = new HashMap<>();
+    for (String line : readEntries(file)) {
+      String[] parts = line.split(" ", -1);
+      try {
+        ids.put(parts[0], Uuid.fromString(parts.length == 2 ? parts[1] : ""));
+      } catch (IllegalArgumentException e) {
+        throw new MalformedException(file, line);
+      }
+    }
+    return ids;
+  }
+
+  static void writeTopicIds(Path file, Map<String, Uuid> ids) throws IOException {
+    AtomicFileWriter.write(
+        file, text(ids.entrySet().stream().map(id -> id.getKey() + " " + id.getValue()).toList()));
   }
 
   public static LeaderEpochHistory readEpochs(Path file) throws IOException {

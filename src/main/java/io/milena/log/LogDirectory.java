@@ -41,6 +41,7 @@ import org.jspecify.annotations.Nullable;
  *   recovery-point-offset-checkpoint   below it everything is on disk
  *   log-start-offset-checkpoint        first offset that may be read
  *   replication-offset-checkpoint      high watermarks
+ *   topic-id-checkpoint                the topic IDs that the names in these three files refer to
  *   .kafka_cleanshutdown               present when every log was closed
  *   .boot-id                           in which life of the machine the logs were last written
  *   .lock                              held while a node uses the directory
@@ -58,6 +59,7 @@ public final class LogDirectory implements AutoCloseable {
   public static final String RECOVERY_POINTS = "recovery-point-offset-checkpoint";
   private static final String LOG_START_OFFSETS = "log-start-offset-checkpoint";
   public static final String HIGH_WATERMARKS = "replication-offset-checkpoint";
+  private static final String TOPIC_IDS = "topic-id-checkpoint";
   public static final String CLEAN_SHUTDOWN = ".kafka_cleanshutdown";
   static final String BOOT_ID = ".boot-id";
   static final String META_PROPERTIES = "meta.properties";
@@ -485,6 +487,24 @@ public final class LogDirectory implements AutoCloseable {
 
   public void writeLogStartOffsets(Map<TopicPartition, Long> offsets) {
     write(LOG_START_OFFSETS, offsets);
+  }
+
+  /** Returns the IDs of the topics that the offset checkpoints describe, by topic name. */
+  public Map<String, Uuid> checkpointedTopicIds() {
+    try {
+      return CheckpointFile.readTopicIds(path.resolve(TOPIC_IDS));
+    } catch (IOException e) {
+      throw LogFailedException.of(path, "reading " + TOPIC_IDS, e);
+    }
+  }
+
+  /** Must follow {@link #writeLogStartOffsets}, so that old offsets never get a new topic's ID. */
+  public void writeCheckpointedTopicIds(Map<String, Uuid> ids) {
+    try {
+      CheckpointFile.writeTopicIds(path.resolve(TOPIC_IDS), ids);
+    } catch (IOException e) {
+      throw LogFailedException.of(path, "writing " + TOPIC_IDS, e);
+    }
   }
 
   public Map<TopicPartition, Long> highWatermarks() {

@@ -320,6 +320,7 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
   }
 
   private ReplicaHandle newReplica(TopicPartition partition, Uuid topicId, int setId) {
+    directories.forgetOtherTopics(partition, topicId);
     ReplicaHandle handle =
         new ReplicaHandle(partition, topicId, setId, () -> directories.offsetsAtStart(partition));
     LogDirectory noted = directories.noted(partition);

@@ -169,6 +169,14 @@ public final class LogDirectories {
     usable.values().forEach(checkpoints -> checkpoints.forget(partition));
   }
 
+  /**
+   * Discards the checkpointed offsets of another topic with the same name. After a restore, its log
+   * start offset would otherwise delete the records of the restored log.
+   */
+  void forgetOtherTopics(TopicPartition partition, Uuid topicId) {
+    usable.values().forEach(checkpoints -> checkpoints.forgetIfOfAnotherTopic(partition, topicId));
+  }
+
   /** Removes the log of a partition, which nobody has open and which is of no use any more. */
   void setAside(LogDirectory directory, TopicPartition partition) {
     directory.setAside(partition);

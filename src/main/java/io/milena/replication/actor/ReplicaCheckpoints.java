@@ -5,7 +5,9 @@ import io.milena.log.LogDirectory;
 import io.milena.log.segment.LogFailedException;
 import io.milena.replication.actor.replica.ReplicaHandle;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -16,6 +18,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -39,6 +42,7 @@ final class ReplicaCheckpoints {
   private final Executor io;
   private final AtomicBoolean recoveryPointsWanted = new AtomicBoolean();
   private final Set<LogDirectory> failing = new HashSet<>();
+  private final Map<LogDirectory, Map<String, Uuid>> writtenTopicIds = new HashMap<>();
   private volatile long lastNanos;
 
   ReplicaCheckpoints(
@@ -83,7 +87,15 @@ final class ReplicaCheckpoints {
   }
 
   private void writeLogStartOffsets(LogDirectory directory) {
-    directory.writeLogStartOffsets(offsets(directory, ReplicaHandle.Offsets::logStartOffset));
+    List<ReplicaHandle> handles = List.copyOf(replicas.get());
+    directory.writeLogStartOffsets(
+        LogDirectories.offsetsIn(directory, handles, ReplicaHandle.Offsets::logStartOffset));
+    Map<String, Uuid> ids = new HashMap<>();
+    handles.forEach(handle -> ids.put(handle.partition().topic(), handle.topicId()));
+    if (!ids.equals(writtenTopicIds.get(directory))) {
+      directory.writeCheckpointedTopicIds(ids);
+      writtenTopicIds.put(directory, ids);
+    }
   }
 
   /** Writes what a log that is about to move needs where it goes; false when that failed. */

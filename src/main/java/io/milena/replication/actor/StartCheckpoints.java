@@ -5,6 +5,7 @@ import io.milena.replication.actor.replica.ReplicaHandle;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
 
 /**
  * What the checkpoint files of a log directory said when the node started: logs that were there
@@ -19,12 +20,14 @@ final class StartCheckpoints {
   private final Map<TopicPartition, Long> recoveryPoints;
   private final Map<TopicPartition, Long> logStartOffsets;
   private final Map<TopicPartition, Long> highWatermarks;
+  private final Map<String, Uuid> topicIds;
 
   private StartCheckpoints() {
     this.cleanShutdown = false;
     this.recoveryPoints = new ConcurrentHashMap<>();
     this.logStartOffsets = new ConcurrentHashMap<>();
     this.highWatermarks = new ConcurrentHashMap<>();
+    this.topicIds = new ConcurrentHashMap<>();
   }
 
   private StartCheckpoints(LogDirectory directory) {
@@ -32,6 +35,7 @@ final class StartCheckpoints {
     this.recoveryPoints = new ConcurrentHashMap<>(directory.recoveryPoints());
     this.logStartOffsets = new ConcurrentHashMap<>(directory.logStartOffsets());
     this.highWatermarks = new ConcurrentHashMap<>(directory.highWatermarks());
+    this.topicIds = new ConcurrentHashMap<>(directory.checkpointedTopicIds());
   }
 
   static StartCheckpoints read(LogDirectory directory) {
@@ -70,6 +74,7 @@ final class StartCheckpoints {
     recoveryPoints.clear();
     logStartOffsets.clear();
     highWatermarks.clear();
+    topicIds.clear();
   }
 
   /** The log that was meant is gone: what was said of its name is not true of another's. */
@@ -77,5 +82,12 @@ final class StartCheckpoints {
     recoveryPoints.remove(partition);
     logStartOffsets.remove(partition);
     highWatermarks.remove(partition);
+  }
+
+  /** Discards the offsets of a partition if they were written for another topic of that name. */
+  void forgetIfOfAnotherTopic(TopicPartition partition, Uuid topicId) {
+    if (!topicIds.getOrDefault(partition.topic(), topicId).equals(topicId)) {
+      forget(partition);
+    }
   }
 }

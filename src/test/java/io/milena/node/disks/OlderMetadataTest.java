@@ -12,8 +12,10 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -54,6 +56,16 @@ class OlderMetadataTest {
           .contains(quarantined(data).stream().map(Path::toString).toList());
       assertThat(Commands.run(0, "cluster", "--bootstrap", node.bootstrap(), "--output", "json"))
           .containsPattern("\"quarantinedLogsCount\" ?: ?2");
+      // This log start offset is beyond the end of the quarantined log with the same name.
+      append(node, "recreated");
+      append(node, "recreated");
+      try (Admin admin = node.admin()) {
+        admin
+            .deleteRecords(
+                Map.of(new TopicPartition("recreated", 0), RecordsToDelete.beforeOffset(2)))
+            .all()
+            .get();
+      }
     }
 
     Utils.delete(data.resolve("metadata").toFile());
