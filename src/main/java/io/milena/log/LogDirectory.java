@@ -227,10 +227,15 @@ public final class LogDirectory implements AutoCloseable {
     }
   }
 
-  /** Whether the machine stopped before the topic id of a partition was on disk. */
+  /**
+   * Returns whether a log has an empty {@code partition.metadata}, or records without that file.
+   */
   public boolean hasLostTopicId(TopicPartition partition) {
     try {
-      return PartitionMetadataFile.isTorn(logPath(partition));
+      Path log = logPath(partition);
+      return PartitionMetadataFile.isTorn(log)
+          || (Files.notExists(log.resolve(PartitionMetadataFile.NAME))
+              && LogIdentity.hasRecords(log));
     } catch (IOException e) {
       throw LogFailedException.of(logPath(partition), "reading its partition.metadata", e);
     }

@@ -17,9 +17,8 @@ import org.slf4j.LoggerFactory;
  * Sees to it that a directory belongs to the topic whose log is opened in it.
  *
  * <p>{@code partition.metadata} is on disk before anything of the log counts as flushed, not
- * earlier. So where a machine stopped and left the file empty, the records beside it, if any, were
- * never flushed, and nobody knows any more of which topic by that name they are: they are put
- * aside, never adopted.
+ * earlier, so a machine crash can leave it empty or missing. So can an incomplete copy of a log.
+ * Records without a topic ID may belong to any topic of that name, so they are never adopted.
  */
 final class LogIdentity {
 
@@ -37,7 +36,7 @@ final class LogIdentity {
       throws IOException {
     Optional<Uuid> stored = PartitionMetadataFile.read(directory);
     if (stored.isEmpty()) {
-      if (PartitionMetadataFile.isTorn(directory) && hasRecords(directory)) {
+      if (hasRecords(directory)) {
         putAside(directory, partition, topicId, state);
       }
       PartitionMetadataFile.write(directory, topicId);
@@ -58,7 +57,7 @@ final class LogIdentity {
       throw LogFailedException.corrupt(
           directory,
           PartitionMetadataFile.NAME
-              + " is empty, though records up to offset "
+              + " is missing or empty, though records up to offset "
               + state.recoveryPoint()
               + " were flushed; if they are of the topic with id "
               + topicId
@@ -70,14 +69,14 @@ final class LogIdentity {
     Files.move(directory, aside);
     Files.createDirectory(directory);
     LOG.error(
-        "{} begins anew: the machine stopped before anything of its log was flushed, and left no"
-            + " word of which topic it is. What there was is in {}: remove it when nothing is"
-            + " missing",
+        "{} starts with an empty log, because its directory has records but no topic ID in"
+            + " partition.metadata. The machine may have crashed before the first flush. The"
+            + " records are quarantined in {}; see docs/deletion.md",
         partition,
         aside);
   }
 
-  private static boolean hasRecords(Path directory) throws IOException {
+  static boolean hasRecords(Path directory) throws IOException {
     try (DirectoryStream<Path> logs = Files.newDirectoryStream(directory, "*" + LogFiles.LOG)) {
       for (Path log : logs) {
         if (Files.size(log) > 0) {

@@ -64,6 +64,19 @@ class LogIdentityTest {
   }
 
   @Test
+  void recordsWithoutPartitionMetadataAreNotAdoptedByANewTopic() throws Exception {
+    PartitionLog log = open(ID, OpenState.UNKNOWN);
+    log.appendAsLeader(LogFixtures.batch(NOW_MS, 1, 10), 0, AppendOrigin.CLIENT, NOW_MS);
+    log.close();
+    Files.delete(directory().resolve(PartitionMetadataFile.NAME));
+    try (LogDirectory logs = LogDirectory.open(root)) {
+      assertThat(logs.hasLostTopicId(PARTITION)).isTrue();
+      assertThat(open(Uuid.randomUuid(), OpenState.UNKNOWN).logEndOffset()).isZero();
+      assertThat(logFile(logs.quarantined().getFirst())).isNotEmptyFile();
+    }
+  }
+
+  @Test
   void flushedRecordsAreLeftAloneUntilSomebodySaysWhoseTheyAre() throws Exception {
     PartitionLog log = open(ID, OpenState.UNKNOWN);
     log.appendAsLeader(LogFixtures.batch(NOW_MS, 1, 10), 0, AppendOrigin.CLIENT, NOW_MS);
