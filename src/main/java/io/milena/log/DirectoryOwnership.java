@@ -31,6 +31,9 @@ public final class DirectoryOwnership {
   private static final List<String> BROKER_FILES =
       List.of(LogDirectory.META_PROPERTIES, LogDirectory.RECOVERY_POINTS, KAFKA_METADATA_LOG);
 
+  /** The metadata log of Redpanda, whose partitions have a different layout. */
+  private static final String REDPANDA_CONTROLLER_LOG = "redpanda/controller/0_0";
+
   /** How many levels below a new directory are searched for logs. */
   private static final int SEARCH_DEPTH = 3;
 
@@ -95,7 +98,10 @@ public final class DirectoryOwnership {
 
   private static boolean isForeign(Path directory) {
     return !isOwned(directory)
-        && (hasAny(directory, BROKER_FILES) || isLog(directory) || holdsLogs(directory));
+        && (hasAny(directory, BROKER_FILES)
+            || Files.isDirectory(directory.resolve(REDPANDA_CONTROLLER_LOG))
+            || isLog(directory)
+            || holdsLogs(directory));
   }
 
   /**

@@ -1,6 +1,7 @@
 package io.milena.node.settings;
 
 import io.milena.log.DirectoryOwnership;
+import io.milena.log.LogDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -98,6 +99,14 @@ public final class DataLocation {
         throw StartupException.wrongConfiguration(
             "Log directory %s is the data directory of another Milena node. Remove it from log.dirs, or start that node with --data %s"
                 .formatted(directory, directory));
+      }
+      // A node would quarantine such a subdirectory, or delete it with a topic of that name.
+      if (!isSame(directory, data)
+          && !DirectoryOwnership.isMarked(directory)
+          && LogDirectory.hasLogs(directory)) {
+        throw StartupException.wrongConfiguration(
+            "Log directory %s is not Milena's, but has subdirectories that are named like partitions (NAME-NUMBER). Specify an empty directory in log.dirs"
+                .formatted(directory));
       }
     }
   }

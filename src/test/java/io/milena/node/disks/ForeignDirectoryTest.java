@@ -85,6 +85,14 @@ class ForeignDirectoryTest {
     assertRejected(data, Map.of(), "Apache Kafka");
   }
 
+  @ParameterizedTest
+  @CsvSource({"photos-2024,named like partitions", "redpanda/controller/0_0,did not write"})
+  void nodeRejectsALogDirectoryWithOtherData(String entry, String message) throws IOException {
+    Path disk = root.resolve("disk");
+    Files.writeString(Files.createDirectories(disk.resolve(entry)).resolve("file"), "data");
+    assertRejected(root.resolve("new"), Map.of("log.dirs", disk.toString()), message);
+  }
+
   @Test
   void markerDoesNotCountWhereAKafkaControllerHasRun() throws IOException {
     Files.createFile(kafka.resolve(DirectoryOwnership.MARKER));
