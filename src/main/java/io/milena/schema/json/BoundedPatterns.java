@@ -10,6 +10,7 @@ import java.util.ArrayDeque;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongConsumer;
 
 /**
  * Matches the patterns of one JSON Schema within limits. RE2 matches most of them in linear time.
@@ -20,6 +21,9 @@ public final class BoundedPatterns implements RegularExpressionFactory {
 
   /** Limits the steps of one backtracking match to a fraction of a second. */
   private static final int BACKTRACKING_STEPS_MAX = 10_000_000;
+
+  /** A record has many strings, so the steps of a match are also limited by its string's length. */
+  private static final long STEPS_PER_CHARACTER = 2_000;
 
   /** Instructions of all of them: ((a{999}){999}){999} has a billion. */
   private static final long SIZE_MAX = 50_000;
@@ -39,6 +43,14 @@ public final class BoundedPatterns implements RegularExpressionFactory {
 
   private final Map<String, RegularExpression> compiled = new ConcurrentHashMap<>();
   private final AtomicLong size = new AtomicLong();
+  private final LongConsumer onMatch;
+
+  /**
+   * @param onMatch receives the steps that each match took at most
+   */
+  BoundedPatterns(LongConsumer onMatch) {
+    this.onMatch = onMatch;
+  }
 
   @Override
   public RegularExpression getRegularExpression(String regex) {
@@ -58,6 +70,7 @@ public final class BoundedPatterns implements RegularExpressionFactory {
         if (own * value.length() > WORK_MAX) {
           throw new UndecidedException("a text is too long to be matched with " + regex);
         }
+        onMatch.accept(own * value.length());
         return pattern.matcher(value).find();
       };
     } catch (PatternSyntaxException _) {
@@ -65,11 +78,15 @@ public final class BoundedPatterns implements RegularExpressionFactory {
     }
   }
 
-  private static RegularExpression backtracking(String regex) {
+  private RegularExpression backtracking(String regex) {
     try {
       java.util.regex.Pattern pattern = java.util.regex.Pattern.compile(EcmaPattern.forJava(regex));
-      return value ->
-          pattern.matcher(new MeteredText(value, regex)).useTransparentBounds(true).find();
+      return value -> {
+        MeteredText text = new MeteredText(value, regex);
+        boolean isFound = pattern.matcher(text).useTransparentBounds(true).find();
+        onMatch.accept(text.steps);
+        return isFound;
+      };
     } catch (IllegalArgumentException _) {
       return _ -> {
         throw new UndecidedException(
@@ -90,7 +107,7 @@ public final class BoundedPatterns implements RegularExpressionFactory {
     }
 
     private String metered() {
-      if (++steps > BACKTRACKING_STEPS_MAX) {
+      if (++steps > Math.min(BACKTRACKING_STEPS_MAX, STEPS_PER_CHARACTER * (1 + text.length()))) {
         throw new UndecidedException("the pattern " + regex + " backtracks too much; simplify it");
       }
       return text;

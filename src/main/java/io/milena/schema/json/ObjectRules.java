@@ -34,8 +34,8 @@ final class ObjectRules {
   private final Path path;
   private final Set<String> required;
 
-  /** The terms that may apply to a written object. */
-  private final Set<Term> possible;
+  /** The terms that may apply to a written object. Most goals do not need them. */
+  private @Nullable Set<Term> possible;
 
   /** The same for each term with {@code unevaluatedProperties}, which only sees its subschemas. */
   private final Map<Term, Set<Term>> possibleBelow = new HashMap<>();
@@ -49,8 +49,14 @@ final class ObjectRules {
             .satisfied()
             .flatMap(each -> each.strings("required"))
             .collect(Collectors.toCollection(TreeSet::new));
-    this.possible = facts.possible(facts.satisfied());
     facts.graph.spend(required.size());
+  }
+
+  private Set<Term> possible() {
+    if (possible == null) {
+      possible = facts.possible(facts.satisfied());
+    }
+    return possible;
   }
 
   boolean isImpossible() {
@@ -97,7 +103,7 @@ final class ObjectRules {
   private void properties(Term term, List<String> differences) {
     SortedSet<String> names = keys(List.of(term), Term::properties);
     if (term.has("additionalProperties") || term.has("patternProperties")) {
-      names.addAll(keys(possible, Term::properties));
+      names.addAll(keys(possible(), Term::properties));
     }
     for (String name : names) {
       schemas(term, named(name)).forEach(each -> differences.addAll(property(name, each)));
@@ -118,7 +124,7 @@ final class ObjectRules {
       return;
     }
     Set<String> patterns = keys(certain, Term::patterns);
-    SortedSet<String> names = keys(possible, Term::properties);
+    SortedSet<String> names = keys(possible(), Term::properties);
     names.removeAll(keys(certain, Term::properties));
     names.stream()
         .filter(name -> patterns.stream().noneMatch(named(name).matches()))
@@ -183,7 +189,7 @@ final class ObjectRules {
   private Optional<List<String>> allowedNames() {
     return matchingNone(Set.of()).allMatch(each -> value(each).isContradictory())
         ? Optional.of(
-            keys(possible, Term::properties).stream()
+            keys(possible(), Term::properties).stream()
                 .filter(each -> !value(named(each)).isContradictory())
                 .toList())
         : Optional.empty();
@@ -196,7 +202,7 @@ final class ObjectRules {
 
   /** Covers the unlisted names that match a pattern. */
   private Stream<Key> matching(String pattern) {
-    Set<String> written = keys(possible, Term::patterns);
+    Set<String> written = keys(possible(), Term::patterns);
     Predicate<String> isDisjoint = other -> EcmaPattern.areDisjoint(pattern, other);
     if (written.contains(pattern)) {
       return Stream.of(new Key(null, pattern::equals, isDisjoint));
@@ -211,7 +217,7 @@ final class ObjectRules {
   /** Covers the unlisted names that match none of the patterns. */
   private Stream<Key> matchingNone(Set<String> patterns) {
     return Stream.concat(
-        keys(possible, Term::patterns).stream()
+        keys(possible(), Term::patterns).stream()
             .filter(each -> !patterns.contains(each))
             .map(each -> new Key(null, each::equals, patterns::contains)),
         Stream.of(new Key(null, _ -> false, _ -> true)));

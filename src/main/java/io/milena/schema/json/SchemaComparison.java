@@ -200,7 +200,12 @@ public final class SchemaComparison {
     if (facts.types().contains(ValueType.OBJECT)) {
       differences.addAll(new ObjectRules(this, facts, path).differences(term));
     }
-    term.list("allOf").forEach(each -> differences.addAll(check(facts, each, path)));
+    // A failing goal costs far more than a proved one, so the first failure ends the list.
+    for (Term each : term.list("allOf")) {
+      if (differences.isEmpty()) {
+        differences.addAll(check(facts, each, path));
+      }
+    }
     return differences;
   }
 

@@ -66,7 +66,7 @@ public final class SchemaValidator {
    * @throws RuntimeException if the library rejects the schema or its patterns are too large
    */
   public SchemaValidator(CanonicalSchema schema) {
-    this(schema, new BoundedPatterns());
+    this(schema, new BoundedPatterns(_ -> {}));
   }
 
   SchemaValidator(CanonicalSchema schema, BoundedPatterns patterns) {

@@ -27,6 +27,9 @@ final class TermGraph {
   /** The cost, in steps, of compiling a validator or running it once. */
   private static final int VALIDATOR_STEPS = 20;
 
+  /** This many steps of a pattern matcher count as one step. */
+  private static final int MATCHER_STEPS = 20;
+
   private static final Set<String> SINGLE_SCHEMAS =
       Set.of(
           "items",
@@ -49,7 +52,7 @@ final class TermGraph {
   private final List<Term> terms = new ArrayList<>();
   private final IdentityHashMap<JsonNode, Term> byJson = new IdentityHashMap<>();
   private final Map<Integer, SchemaValidator> validators = new HashMap<>();
-  private final BoundedPatterns patterns = new BoundedPatterns();
+  private final BoundedPatterns patterns = new BoundedPatterns(work -> spend(work / MATCHER_STEPS));
   private long steps;
 
   TermGraph(CanonicalSchema writerSchema, CanonicalSchema readerSchema) {
@@ -91,7 +94,7 @@ final class TermGraph {
   }
 
   boolean matches(String pattern, String name) {
-    spend(1 + name.length());
+    spend(1);
     return patterns.getRegularExpression(pattern).matches(name);
   }
 

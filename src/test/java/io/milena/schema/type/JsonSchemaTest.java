@@ -159,6 +159,18 @@ class JsonSchemaTest {
   }
 
   @Test
+  void matchingPatternsCountsTowardTheLimitOfAComparison() throws Exception {
+    ParsedSchema writer =
+        parse("{'properties':{%s}}".formatted(many("'" + "a".repeat(200) + "%d':{}", 1_000)));
+    ParsedSchema reader =
+        parse("{'patternProperties':{%s}}".formatted(many("'(?=.*x%d)':false", 100)));
+    assertThat(reader.incompatibilities(writer))
+        .singleElement()
+        .asString()
+        .contains("too intricate");
+  }
+
+  @Test
   void anUnresolvedReferenceIsNotCompatible() throws Exception {
     ParsedSchema imported = ParsedSchema.of("JSON", "{\"$ref\":\"gone.json\"}", List.of(), false);
     assertThat(imported.incompatibilities(parse("{'type':'string'}"))).isNotEmpty();
