@@ -23,6 +23,11 @@ final class Listing {
     }
   }
 
+  /** Removes the entry of an entity that no actor owns. */
+  void remove(String key) {
+    lines.remove(key);
+  }
+
   /** Returns a view of the entries, which must not be modified. */
   Collection<Object> lines() {
     return lines.values();

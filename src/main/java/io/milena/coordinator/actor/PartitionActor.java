@@ -447,6 +447,7 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
     Coordinated owned = reloaded.owned();
     if (owned == null) {
       unavailable.remove(reloaded.key());
+      listing.remove(reloaded.key());
     } else if (!stopping) {
       resume(owned);
       isBack(owned);
