@@ -179,14 +179,20 @@ final class ProtobufReader {
                 : ((Message) message).getField(field));
   }
 
+  /** Checks for a map field, or for the repeated entries that converters generate for a map. */
   private static boolean isMap(FieldDescriptor field) {
-    return field.getJavaType() == FieldDescriptor.JavaType.MESSAGE
-        && field.getMessageType().getName().matches(".*Entry\\d*")
-        && field.getMessageType().getContainingType() != null
-        && field.getMessageType().getFields().stream()
-            .map(FieldDescriptor::getName)
-            .toList()
-            .equals(List.of("key", "value"));
+    if (field.getJavaType() != FieldDescriptor.JavaType.MESSAGE) {
+      return false;
+    }
+    Descriptor entry = field.getMessageType();
+    String generated =
+        "(?i)(ConnectDefault\\d*|%s)Entry\\d*".formatted(field.getName().replace("_", ""));
+    return field.isMapField()
+        || (entry.getName().replace("_", "").matches(generated)
+            && entry.getFields().stream()
+                .map(FieldDescriptor::getName)
+                .toList()
+                .equals(List.of("key", "value")));
   }
 
   private Mapping single(FieldDescriptor field, Function<SchemaBuilder, SchemaBuilder> details) {
