@@ -104,6 +104,7 @@ public final class ConnectorSettings {
     debeziumDatabase(own)
         .ifPresent(database -> addForDebezium(all, database, pipeline, group, login));
     all.putAll(own);
+    qualifyConverters(all);
     all.put("name", pipeline.name());
     if (KnownConnector.ofClass(own.getOrDefault(Pipeline.CONNECTOR, ""))
         .equals(KnownConnector.named("iceberg"))) {
@@ -141,6 +142,21 @@ public final class ConnectorSettings {
   public static String uncopiedRemark(String pipeline, String tables) {
     return "the existing rows of %s are not copied, because a source takes its snapshot only once: after the file is applied, 'bin/milena connect reset %s' copies all tables again"
         .formatted(Causes.shortened(tables, 300), pipeline);
+  }
+
+  /**
+   * Replaces the simple name of a registry converter with its class name. Connect drops an alias
+   * that several classes share, as these do when it discovers plugins by scanning.
+   */
+  public static void qualifyConverters(Map<String, String> settings) {
+    for (String setting : List.of("key.converter", "value.converter")) {
+      settings.computeIfPresent(
+          setting,
+          (_, name) ->
+              name.replaceFirst(
+                  "^(Avro|Protobuf|JsonSchema)(Converter)?$",
+                  "io.milena.connect.converters.$1Converter"));
+    }
   }
 
   /** The consumer group of a sink that has these settings. */

@@ -31,6 +31,24 @@ class PipelineTest {
   }
 
   @Test
+  void transformsKeepNullUnlessTheFileSaysOtherwise() {
+    Pipeline pipeline =
+        of(
+            "a.properties",
+            """
+            transforms = a, b, c
+            transforms.a.type = io.debezium.transforms.ExtractNewRecordState
+            transforms.b.type = org.apache.kafka.connect.transforms.ReplaceField$Value
+            transforms.c.type = org.apache.kafka.connect.transforms.Cast$Value
+            transforms.c.replace.null.with.default = true
+            """);
+    assertThat(ConnectorSettings.of(pipeline, new WorkerGroup(WorkerGroup.DEFAULT), Set.of()))
+        .containsEntry("transforms.a.replace.null.with.default", "false")
+        .containsEntry("transforms.b.replace.null.with.default", "false")
+        .containsEntry("transforms.c.replace.null.with.default", "true");
+  }
+
+  @Test
   void aByteOrderMarkIsNoPartOfTheFirstSetting(@TempDir Path directory) throws IOException {
     Path file = Files.writeString(directory.resolve("a.properties"), "\uFEFFx = 1\r\n");
     assertThat(new Pipeline(PipelineFile.read(file).getFirst()).settings())

@@ -20,7 +20,6 @@ import org.apache.kafka.common.cache.LRUCache;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.Headers;
 import org.apache.kafka.common.utils.Utils;
-import org.apache.kafka.connect.components.Versioned;
 import org.apache.kafka.connect.data.Schema;
 import org.apache.kafka.connect.data.SchemaAndValue;
 import org.apache.kafka.connect.data.Values;
@@ -33,8 +32,11 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Conversions throw {@link DataException} if the record or its schema is the problem, and {@link
  * RegistryUnavailableError} if the registry is. An instance is used by one thread at a time.
+ *
+ * <p>The converters declare no plugin version, so that Connect prefers any installed plugin with
+ * the same class name.
  */
-public abstract class RegistryConverter implements Converter, Versioned {
+public abstract class RegistryConverter implements Converter {
 
   /** The capacity of each cache. An evicted entry is fetched from the registry again. */
   private static final int CACHED_MAX = 1_000;
@@ -276,10 +278,5 @@ public abstract class RegistryConverter implements Converter, Versioned {
     } catch (StackOverflowError _) {
       throw new DataException("The record or its schema is nested too deeply");
     }
-  }
-
-  @Override
-  public String version() {
-    return "1";
   }
 }

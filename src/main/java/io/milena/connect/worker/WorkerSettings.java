@@ -1,5 +1,6 @@
 package io.milena.connect.worker;
 
+import io.milena.pipeline.ConnectorSettings;
 import io.milena.pipeline.Pipeline;
 import io.milena.pipeline.WorkerDirectory;
 import io.milena.pipeline.WorkerGroup;
@@ -40,6 +41,7 @@ final class WorkerSettings {
 
     addClients(all, given);
     all.putAll(given);
+    ConnectorSettings.qualifyConverters(all);
     all.merge("config.providers", "env,file,worker", WorkerSettings::union);
     all.merge("rest.extension.classes", RestGuard.class.getName(), WorkerSettings::union);
     if (isStandalone(given)) {
