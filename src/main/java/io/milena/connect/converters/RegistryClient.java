@@ -103,6 +103,10 @@ final class RegistryClient {
   }
 
   Entry of(Envelope envelope) {
+    if (envelope.guid() == null && envelope.id() < 0) {
+      // A registry may reject such a path in a way that looks like an outage.
+      throw new DataException("The record has the invalid schema ID " + envelope.id());
+    }
     return envelope.guid() == null
         ? byId(envelope.id())
         : entry(-1, get("/schemas/guids/" + envelope.guid(), "schema " + envelope.guid()));

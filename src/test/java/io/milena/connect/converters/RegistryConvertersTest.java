@@ -329,7 +329,15 @@ class RegistryConvertersTest {
     byte[] good = converter("AVRO", "").fromConnectData("bad", ROW, ROW_VALUE);
     byte[] huge =
         ByteBuffer.allocate(12).put(good, 0, 6).put(new byte[] {0, -2, -1, -1, -1, 7}).array();
-    for (byte[] bytes : List.of("text".getBytes(UTF_8), new byte[] {0, 9, 9, 9, 9, 0}, huge)) {
+    for (byte[] bytes :
+        List.of(
+            "text".getBytes(UTF_8),
+            new byte[0],
+            new byte[8],
+            new byte[] {0, 9, 9, 9, 9, 0},
+            new byte[] {0, -1, 9, 9, 9, 0},
+            "\1 is followed by a GUID".getBytes(UTF_8),
+            huge)) {
       assertThatThrownBy(() -> converter("AVRO", "").toConnectData("bad", bytes))
           .isInstanceOf(DataException.class);
     }
