@@ -84,7 +84,16 @@ class RegistryConvertersIT {
         """
             .formatted(table, COLUMNS));
     Path source = file(name, source(name, table, converter));
-    assertThat(chain.milena(0, "connect apply --dry-run " + source)).doesNotContain("not tried");
+    Path flattened =
+        Files.writeString(
+            Files.createDirectories(directory.resolve("flattened")).resolve(source.getFileName()),
+            Files.readString(source)
+                + "transforms = f\n"
+                + "transforms.f.type = org.apache.kafka.connect.transforms.Flatten$Value\n"
+                + "transforms.f.delimiter = _");
+    assertThat(chain.milena(0, "connect apply --dry-run " + flattened))
+        .contains("Flatten replaces NULL in field 'note'")
+        .doesNotContain("not tried");
     chain.milena(0, "connect apply " + source);
     awaitRecords(name, 4);
     apply(

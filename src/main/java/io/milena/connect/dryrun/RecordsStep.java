@@ -19,8 +19,10 @@ import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.connect.connector.ConnectRecord;
+import org.apache.kafka.connect.data.Field;
 import org.apache.kafka.connect.data.Schema;
 import org.apache.kafka.connect.data.SchemaAndValue;
+import org.apache.kafka.connect.data.Struct;
 import org.apache.kafka.connect.errors.ConnectException;
 import org.apache.kafka.connect.errors.DataException;
 import org.apache.kafka.connect.runtime.isolation.LoaderSwap;
@@ -273,6 +275,9 @@ final class RecordsStep {
         skip("the records get no further than to transform " + alias);
         return null;
       }
+      if (trial.setting(prefix + "type").matches("(org\\.apache\\..*\\.)?Flatten\\$Value")) {
+        warnOfReplacedNulls(prefix, record.value());
+      }
       try {
         record = isChosen(prefix, record) ? apply(prefix, record) : record;
       } catch (RuntimeException failure) {
@@ -290,6 +295,23 @@ final class RecordsStep {
       stages.add(stage(alias, record));
     }
     return record;
+  }
+
+  /** Unlike Kafka's other transforms, Flatten has no {@code replace.null.with.default}. */
+  private void warnOfReplacedNulls(String prefix, @Nullable Object value) {
+    if (value instanceof Struct struct) {
+      for (Field field : struct.schema().fields()) {
+        if (field.schema().isOptional() && field.schema().defaultValue() != null) {
+          trial.add(
+              RECORDS,
+              Severity.WARNING,
+              prefix + "type",
+              "Flatten replaces NULL in field '%s' with the field's default"
+                  .formatted(field.name()));
+        }
+        warnOfReplacedNulls(prefix, struct.getWithoutDefault(field.name()));
+      }
+    }
   }
 
   @SuppressWarnings("unchecked") // Transforms take both kinds of records.
