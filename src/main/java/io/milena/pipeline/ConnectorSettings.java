@@ -224,6 +224,10 @@ public final class ConnectorSettings {
     for (String prefix : List.of("post.processors.reselect.", "reselect.")) {
       all.put(prefix + "type", "io.debezium.processors.reselect.ReselectColumnsPostProcessor");
       all.put(prefix + "reselect.null.values", "false");
+      // The value lacks key columns that are excluded, but a custom key need not be unique.
+      all.put(
+          prefix + "reselect.use.event.key",
+          Boolean.toString(!own.containsKey("message.key.columns")));
     }
   }
 

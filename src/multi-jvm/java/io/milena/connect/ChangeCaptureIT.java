@@ -103,6 +103,21 @@ class ChangeCaptureIT {
   }
 
   @Test
+  void longTextIsQueriedByAUuidKey() throws Exception {
+    postgres.sql(
+        "CREATE TABLE notes (id uuid PRIMARY KEY, name text, body text); INSERT INTO notes VALUES (md5('1')::uuid, 'a', %s)"
+            .formatted(LONG_TEXT));
+    Path files = pipelines("notes", "notes");
+    chain.milena(0, "connect apply " + files);
+    awaitDocument("notes/_doc/" + postgres.sql("SELECT id FROM notes"), named("a"));
+    // Under a new key, the sink has no stored document to take the text from.
+    String id = postgres.sql("UPDATE notes SET id = md5('2')::uuid RETURNING id");
+    assertThat(awaitDocument("notes/_doc/" + id, named("a")).path("body").asText())
+        .isEqualTo(postgres.sql("SELECT " + LONG_TEXT));
+    removeAll(files);
+  }
+
+  @Test
   void tablesThatCannotBePublishedSafelyAreRejectedAndStayWritable() throws Exception {
     postgres.sql(
         """
@@ -123,14 +138,15 @@ class ChangeCaptureIT {
             source(
                     "bad",
                     "bad.keyless, bad.deferred, bad.parent, bad.whole, bad.dated, bad.volatile")
-                + "database.sslmode = prefer");
+                + "database.sslmode = prefer\ncolumn.exclude.list = bad.parent.n");
     assertThat(chain.milena(ExitCode.USAGE, "connect apply " + file))
         .contains(
             "ALTER TABLE bad.child REPLICA IDENTITY FULL; ALTER TABLE bad.deferred REPLICA IDENTITY"
                 + " FULL; ALTER TABLE bad.keyless REPLICA IDENTITY FULL;\n",
             "placeholder instead. Run: ALTER TABLE \"bad\".\"Dated\" REPLICA IDENTITY FULL;",
             "ALTER TABLE bad.volatile SET LOGGED;",
-            "or include: bad.part");
+            "or include: bad.part",
+            "key columns of: bad.parent");
     assertThat(postgres.sql("UPDATE bad.keyless SET n = 2 RETURNING n")).isEqualTo("2");
   }
 

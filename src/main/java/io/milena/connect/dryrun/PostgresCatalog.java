@@ -31,7 +31,9 @@ final class PostgresCatalog {
         ARRAY(SELECT ARRAY[pn.nspname::text, p.relname::text] FROM lineage
           JOIN pg_class p ON p.oid = parent JOIN pg_namespace pn ON pn.oid = p.relnamespace
           WHERE child = c.oid) AS ancestors,
-        c.relispartition, c.relpersistence = 'p' AS logged, k.indrelid IS NOT NULL AS keyed,
+        c.relispartition, c.relpersistence = 'p' AS logged,
+        ARRAY(SELECT attname::text FROM pg_attribute
+          WHERE attrelid = c.oid AND attnum = ANY (k.indkey)) AS key_columns,
         CASE WHEN c.relreplident = 'f' THEN 'FULL'
           WHEN c.relreplident = 'd' AND k.indrelid IS NOT NULL THEN 'KEY'
           WHEN c.relreplident = 'i' AND EXISTS (
@@ -84,7 +86,7 @@ final class PostgresCatalog {
                       .toList(),
                   row.getBoolean("relispartition"),
                   row.getBoolean("logged"),
-                  row.getBoolean("keyed"),
+                  List.of((String[]) row.getArray("key_columns").getArray()),
                   PostgresTable.Identity.valueOf(row.getString("identity")),
                   row.getBoolean("toasted"),
                   row.getBoolean("reselectable"),

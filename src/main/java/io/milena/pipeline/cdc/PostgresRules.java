@@ -185,6 +185,17 @@ public final class PostgresRules {
       reportEach(
           WARNING,
           TABLES,
+          table ->
+              isCaptured(table)
+                  && !table.isPartition()
+                  && !table.keyColumns().stream()
+                      .allMatch(column -> filter.passes("column", table.name() + "." + column)),
+          "a snapshot does not read excluded columns, so different rows can get the same key."
+              + " Include the key columns of:",
+          "%s");
+      reportEach(
+          WARNING,
+          TABLES,
           table -> isCaptured(table) && !table.hasPrimaryKey() && identity(table) == Identity.FULL,
           "records have no key, so a sink cannot update or delete rows. Set message.key.columns"
               + " for:",

@@ -9,7 +9,7 @@ import java.util.List;
  *     publishes this table too
  * @param isPartition whether its ancestors are partitioned tables
  * @param isLogged false for an unlogged table
- * @param hasPrimaryKey whether it has a primary key that is not deferrable
+ * @param keyColumns the columns of its primary key; empty if it has none or it is deferrable
  * @param hasLargeValues whether its columns can be stored out of line (TOAST)
  * @param isReselectable whether Debezium can query those columns by the primary key
  * @param isPublished whether the source's publication contains it already
@@ -19,11 +19,15 @@ public record PostgresTable(
     List<Table> ancestors,
     boolean isPartition,
     boolean isLogged,
-    boolean hasPrimaryKey,
+    List<String> keyColumns,
     Identity identity,
     boolean hasLargeValues,
     boolean isReselectable,
     boolean isPublished) {
+
+  boolean hasPrimaryKey() {
+    return !keyColumns.isEmpty();
+  }
 
   /** The effective replica identity: the columns by which the log identifies a changed row. */
   public enum Identity {

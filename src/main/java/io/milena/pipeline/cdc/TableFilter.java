@@ -58,7 +58,8 @@ public record TableFilter(Map<String, String> settings) {
         : included.stream().filter(entry -> !includedEarlier.contains(entry));
   }
 
-  private boolean passes(String kind, String name) {
+  /** Returns whether a name passes the include and exclude lists of a kind, such as "column". */
+  boolean passes(String kind, String name) {
     List<String> included = entries(kind + ".include.list");
     return included.isEmpty()
         ? !matches(entries(kind + ".exclude.list"), name)

@@ -73,6 +73,14 @@ class PostgresRulesTest {
   }
 
   @Test
+  void aKeyColumnThatIsNotCapturedIsAWarning() {
+    String file = "table.include.list=public.keyed~column.include.list=public.keyed.name";
+    assertThat(check(WARNING, file, Publication.ABSENT, KEYED))
+        .endsWith("key columns of: public.keyed");
+    assertThat(check(WARNING, file + ",public.keyed.id", Publication.ABSENT, KEYED)).isEmpty();
+  }
+
+  @Test
   void aFullIdentityLogsLargeValues() {
     PostgresTable full = table("full", Identity.FULL, true, false);
     assertThat(check(FAULT, "post.processors=", Publication.ABSENT, full)).isEmpty();
@@ -114,7 +122,7 @@ class PostgresRulesTest {
             List.of(new Table("public", "whole")),
             true,
             true,
-            true,
+            List.of("id"),
             Identity.KEY,
             false,
             true,
@@ -165,7 +173,7 @@ class PostgresRulesTest {
         List.of(),
         false,
         true,
-        identity == Identity.KEY,
+        identity == Identity.KEY ? List.of("id") : List.of(),
         identity,
         hasLargeValues,
         true,
