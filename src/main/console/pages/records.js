@@ -82,7 +82,7 @@ function Found({ topic, asked, query, view }) {
     if (search.failure?.status === 400) throw search.failure;
     if (leftOut.length) throw new Error('Not all can be downloaded now: search in a partition that has a leader');
     await download(`${topic}.${as}`, '/stream', { ...asked, topics: topic, from: asked.from || 'earliest', follow: false, as });
-    if (records.some(record => record.transaction)) announce('The file includes aborted and pending records without a mark. Committed only leaves them out.');
+    if (records.some(record => record.transaction)) announce('The file includes aborted or pending records, marked in the field "transaction". Select "Committed only" to omit them.');
   };
   const more = () => {
     setPaused(true);

@@ -22,6 +22,9 @@ public final class CsvRecord {
   public static final String HEADER =
       "topic,partition,offset,timestamp,key,value,headers,key_format,value_format\r\n";
 
+  /** The first row of a reader that knows which records are aborted or pending. */
+  public static final String HEADER_WITH_TRANSACTION = HEADER.strip() + ",transaction\r\n";
+
   private static final Pattern FORMULA =
       Pattern.compile("(?!-(\\d+(\\.\\d+)?([eE][-+]?\\d+)?|Infinity)\\z)[=+\\-@\t\r]");
   private static final Pattern NEEDS_QUOTES = Pattern.compile("[\",;\t\r\n]");
@@ -54,17 +57,20 @@ public final class CsvRecord {
       long timestampMs,
       Cell key,
       Cell value,
-      Header[] headers) {
-    return row(
-        partition.topic(),
-        Integer.toString(partition.partition()),
-        Long.toString(offset),
-        timestampMs < 0 ? "" : Instant.ofEpochMilli(timestampMs).toString(),
-        key.text(),
-        value.text(),
-        Arrays.stream(headers).map(CsvRecord::header).collect(Collectors.joining("\n")),
-        key.format(),
-        value.format());
+      Header[] headers,
+      String... extraCells) {
+    Stream<String> cells =
+        Stream.of(
+            partition.topic(),
+            Integer.toString(partition.partition()),
+            Long.toString(offset),
+            timestampMs < 0 ? "" : Instant.ofEpochMilli(timestampMs).toString(),
+            key.text(),
+            value.text(),
+            Arrays.stream(headers).map(CsvRecord::header).collect(Collectors.joining("\n")),
+            key.format(),
+            value.format());
+    return row(Stream.concat(cells, Stream.of(extraCells)).toArray(String[]::new));
   }
 
   /** Returns a row of these cells, with its line end. */

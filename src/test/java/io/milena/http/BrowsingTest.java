@@ -354,7 +354,7 @@ class BrowsingTest {
             http.get("/stream?topics=typed&from=earliest&follow=false&decode=true&as=csv").body())
         .matches(
             "topic,partition,.*\r\n"
-                + "typed,1,0,\\S+Z,42,\"\\{\"\"total\"\":12.50}\",,long,schema\r\n");
+                + "typed,1,0,\\S+Z,42,\"\\{\"\"total\"\":12.50}\",,long,schema,\r\n");
   }
 
   @Test
@@ -378,6 +378,16 @@ class BrowsingTest {
           .allSatisfy(record ->
               assertThat(record.path("transaction").asText())
                   .isEqualTo(record.path("value").asText().replaceAll("plain|committed", "")));
+      String stream = "/stream?topics=outcomes&from=earliest&follow=false";
+      List<String> lines = http.get(stream).body().lines().filter(l -> !l.isEmpty()).toList();
+      assertThat(lines).hasSize(12);
+      for (String line : lines) {
+        JsonNode record = Answers.JSON.readTree(line);
+        assertThat(record.path("transaction").asText())
+            .isEqualTo(record.path("value").asText().replaceAll("plain|committed", ""));
+      }
+      assertThat(http.get(stream + "&as=csv").body())
+          .contains(",transaction\r\n", ",aborted,,null,string,aborted\r\n");
       transactional.abortTransaction();
     }
   }

@@ -112,6 +112,11 @@ final class RecordJson {
       if (name.equals(ERROR)) {
         error = json.getText();
       }
+      if (name.equals("transaction")) {
+        throw new InputException(
+            "the record's transaction is %s, but a copy would be visible to all consumers. Read the stream with isolation=read_committed"
+                .formatted(json.getText()));
+      }
       if (PLACE.contains(name)) {
         json.skipChildren();
         return true;

@@ -12,12 +12,13 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.Record;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A partition, wherever it lies. Holds nothing between reads, which fail with 503 where no node
@@ -26,9 +27,14 @@ import org.apache.kafka.common.record.internal.Record;
  * @param start first offset that there is
  * @param end of what may be read, exclusive
  * @param committedOnly leave out what was aborted
- * @param transactional holds the offset of the record being read if it is part of a transaction
+ * @param transaction holds {@link Cursor#transaction} of the record that is being read
  */
-record FeedLog(Feed feed, long start, long end, boolean committedOnly, AtomicLong transactional)
+record FeedLog(
+    Feed feed,
+    long start,
+    long end,
+    boolean committedOnly,
+    AtomicReference<@Nullable String> transaction)
     implements RecordLog {
 
   /** For a leader to answer. */
@@ -55,7 +61,7 @@ record FeedLog(Feed feed, long start, long end, boolean committedOnly, AtomicLon
                           Math.min(end, starts.getOrDefault(each, 0L)),
                           end,
                           committedOnly,
-                          new AtomicLong(-1));
+                          new AtomicReference<>());
                     })
                     .toList());
   }
@@ -72,7 +78,7 @@ record FeedLog(Feed feed, long start, long end, boolean committedOnly, AtomicLon
             return new Read(to, bytes);
           }
           bytes += record.sizeInBytes();
-          transactional.set(cursor.isTransactional() ? record.offset() : -1);
+          transaction.set(cursor.transaction());
           if (!reader.test(record) || bytes >= bytesMax || cursor.next() == to) {
             return new Read(cursor.next(), bytes);
           }
@@ -92,11 +98,6 @@ record FeedLog(Feed feed, long start, long end, boolean committedOnly, AtomicLon
     } finally {
       cursor.close();
     }
-  }
-
-  /** Returns whether the record that a reader is being given was written in a transaction. */
-  boolean isTransactional(Record record) {
-    return transactional.get() == record.offset();
   }
 
   /** Waits for the next stretch; false where nothing is left before an offset. */

@@ -26,6 +26,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.IntPredicate;
@@ -126,19 +127,8 @@ public final class RecordEndpoints {
             FeedLog.of(exchange.apis(), feeds, topic, partitions, query.committedOnly())
                 .thenCompose(logs ->
                     Decoding.of(exchange, decoder)
-                        .thenCompose(decoding ->
-                            searchers.run(() ->
-                                page.read(logs, from, decoding, marks(exchange, topic, logs))))));
-  }
-
-  private TransactionMarks marks(Exchange exchange, TopicImage topic, List<FeedLog> logs) {
-    return new TransactionMarks(
-        logs,
-        partition ->
-            FeedLog.of(exchange.apis(), feeds, topic, List.of(partition), true)
-                .toCompletableFuture()
-                .join()
-                .getFirst());
+                        .thenCompose(
+                            decoding -> searchers.run(() -> page.read(logs, from, decoding)))));
   }
 
   private static List<TopicPartition> partitions(TopicImage topic, IntPredicate wanted) {
@@ -193,15 +183,13 @@ public final class RecordEndpoints {
       RecordJson json) {
 
     /** Partitions without a log are left out, and keep their places for a later page. */
-    HttpResponse read(
-        List<FeedLog> logs,
-        Map<TopicPartition, Long> from,
-        Decoding decoding,
-        TransactionMarks marks) {
+    HttpResponse read(List<FeedLog> logs, Map<TopicPartition, Long> from, Decoding decoding) {
       List<Scan> scans = new ArrayList<>();
       Map<TopicPartition, Long> ends = new HashMap<>();
+      Map<TopicPartition, FeedLog> byPartition = new HashMap<>();
       for (FeedLog log : logs) {
         TopicPartition partition = log.feed().partition();
+        byPartition.put(partition, log);
         long place = Math.clamp(from.getOrDefault(partition, 0L), log.start(), log.end());
         scans.add(new Scan(partition, log, place, isBackward ? log.start() : log.end()));
         ends.put(partition, log.end());
@@ -214,7 +202,10 @@ public final class RecordEndpoints {
               limit,
               (partition, record) ->
                   json.write(
-                      partition, decoding.show(record), () -> "", marks.of(partition, record)))
+                      partition,
+                      decoding.show(record),
+                      () -> "",
+                      Objects.requireNonNull(byPartition.get(partition)).transaction().get()))
           .forEach(record -> records.addRawValue(new RawValue(Utils.utf8(record))));
       long remaining = scans.stream().mapToLong(Scan::remaining).sum();
       Map<TopicPartition, Long> reached =

@@ -19,12 +19,16 @@ final class CsvEncoder implements Encoder<ByteString> {
 
   @Override
   public void begin(Supplier<String> position) {
-    bytes.writeBytes(Utils.utf8(CsvRecord.HEADER));
+    bytes.writeBytes(Utils.utf8(CsvRecord.HEADER_WITH_TRANSACTION));
   }
 
   @Override
-  public void add(TopicPartition partition, ShownRecord record, Supplier<String> position) {
-    bytes.writeBytes(Utils.utf8(record.csvRow(partition)));
+  public void add(
+      TopicPartition partition,
+      ShownRecord record,
+      Supplier<String> position,
+      @Nullable String transaction) {
+    bytes.writeBytes(Utils.utf8(record.csvRow(partition, transaction)));
   }
 
   @Override

@@ -33,7 +33,15 @@ public final class Cursor {
   private @Nullable Iterator<? extends RecordBatch> batches;
   private @Nullable CloseableIterator<Record> records;
   private long batchEnd;
-  private boolean isTransactional;
+  private @Nullable String transaction;
+  private boolean hasSeenTransactions;
+
+  /**
+   * Whether the current stretch is read with {@code read_committed}. Only such a read returns the
+   * aborted transactions, so an uncommitted reader also uses it below the last stable offset.
+   */
+  private boolean isStable;
+
   private ArrayDeque<Feed.Aborted> aborted = new ArrayDeque<>(0);
   private Set<Long> abortedProducers = Set.of();
 
@@ -62,9 +70,18 @@ public final class Cursor {
     return next;
   }
 
-  /** Returns whether the record that was polled last was written in a transaction. */
-  public boolean isTransactional() {
-    return isTransactional;
+  /**
+   * Returns why {@code read_committed} consumers do not see the record that was polled last.
+   *
+   * @return "aborted"; "pending" for a transactional record at or after the last stable offset;
+   *     null for a committed or non-transactional record
+   */
+  public @Nullable String transaction() {
+    return transaction;
+  }
+
+  private boolean needsStableRead() {
+    return committedOnly || (hasSeenTransactions && next < feed.end(true));
   }
 
   /** Whether the next stretch is on its way from another node. */
@@ -78,7 +95,7 @@ public final class Cursor {
   public boolean mustAsk() {
     return feed instanceof RemoteFeed remote
         && arrived == null
-        && (committedOnly || remote.newestWith(next) == null);
+        && (needsStableRead() || remote.newestWith(next) == null);
   }
 
   /**
@@ -88,15 +105,24 @@ public final class Cursor {
    */
   public boolean fill() throws IOException {
     while (true) {
+      if (!asking && arrived == null) {
+        isStable = needsStableRead();
+      }
       Feed.Stretch stretch =
           switch (feed) {
-            case LocalFeed local -> local.read(next, READ_BYTES, committedOnly);
+            case LocalFeed local -> local.read(next, READ_BYTES, isStable);
             case RemoteFeed remote -> ask(remote);
           };
       if (stretch == null) {
         return false;
       }
       next = Math.max(next, stretch.from());
+      if (!isStable && hasTransactions(stretch)) {
+        hasSeenTransactions = true;
+        if (needsStableRead()) {
+          continue;
+        }
+      }
       Iterator<? extends RecordBatch> begun = stretch.batches().iterator();
       if (!begun.hasNext()) {
         next = Math.max(next, stretch.end());
@@ -109,21 +135,30 @@ public final class Cursor {
     }
   }
 
+  private static boolean hasTransactions(Feed.Stretch stretch) {
+    for (RecordBatch batch : stretch.batches()) {
+      if (batch.isTransactional()) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   /** What has come, or null; then it is asked for unless there is nothing to ask for. */
   private Feed.@Nullable Stretch ask(RemoteFeed remote) {
     Feed.Stretch known = arrived;
     arrived = null;
-    if (known == null && !committedOnly && !asking) {
+    if (known == null && !isStable && !asking) {
       known = remote.newestWith(next);
     }
     if (known != null || asking) {
       return known;
     }
-    long end = remote.end(committedOnly);
+    long end = remote.end(isStable);
     if (end == Feed.UNKNOWN || next < end) {
       asking = true;
       remote
-          .fetch(next, READ_BYTES, committedOnly)
+          .fetch(next, READ_BYTES, isStable)
           .whenComplete((stretch, failure) -> {
             if (failure == null && isNews(stretch)) {
               arrived = stretch;
@@ -169,7 +204,6 @@ public final class Cursor {
       RecordBatch batch = batches.next();
       if (isWanted(batch)) {
         batch.ensureValid();
-        isTransactional = batch.isTransactional();
         records = batch.streamingIterator(BufferSupplier.NO_CACHING);
       } else {
         next = Math.max(next, batch.nextOffset());
@@ -188,7 +222,13 @@ public final class Cursor {
       }
       return false;
     }
-    return !(batch.isTransactional() && abortedProducers.contains(batch.producerId()));
+    transaction = null;
+    if (batch.isTransactional() && !isStable) {
+      transaction = "pending";
+    } else if (batch.isTransactional() && abortedProducers.contains(batch.producerId())) {
+      transaction = "aborted";
+    }
+    return !committedOnly || transaction == null;
   }
 
   private static boolean isAbort(RecordBatch batch) {

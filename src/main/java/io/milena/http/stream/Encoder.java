@@ -24,8 +24,13 @@ interface Encoder<T> {
    * Adds a record.
    *
    * @param position the reader's position after it, if it is wanted
+   * @param transaction see {@link Cursor#transaction}
    */
-  void add(TopicPartition partition, ShownRecord record, Supplier<String> position);
+  void add(
+      TopicPartition partition,
+      ShownRecord record,
+      Supplier<String> position,
+      @Nullable String transaction);
 
   /** Bytes that were added since the last {@link #take}. */
   int sizeBytes();

@@ -41,8 +41,12 @@ final class MessageEncoder implements Encoder<List<Message>> {
   }
 
   @Override
-  public void add(TopicPartition partition, ShownRecord record, Supplier<String> position) {
-    add(json.write(partition, record, position));
+  public void add(
+      TopicPartition partition,
+      ShownRecord record,
+      Supplier<String> position,
+      @Nullable String transaction) {
+    add(json.write(partition, record, position, transaction));
   }
 
   private void add(byte[] text) {

@@ -393,7 +393,7 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
           Record record = reading == null ? null : reading.cursor.poll();
           if (reading == null || record == null || record.offset() >= reading.end) {
             putBack();
-          } else if (!offer(reading.cursor.partition(), record)) {
+          } else if (!offer(reading.cursor, record)) {
             rejectedBytes += record.sizeInBytes();
             if (rejectedBytes >= REJECTED_BYTES_MAX) {
               signal();
@@ -424,14 +424,14 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
     }
 
     /** Adds a record to what is sent; false where the reader does not want it. */
-    private boolean offer(TopicPartition partition, Record record) {
+    private boolean offer(Cursor cursor, Record record) {
       ShownRecord shown = plan.decoding().show(record);
       if (!plan.query().filter().accepts(shown)) {
         return false;
       }
       left--;
       context.records().increment();
-      encoder.add(partition, shown, this::position);
+      encoder.add(cursor.partition(), shown, this::position, cursor.transaction());
       return true;
     }
 

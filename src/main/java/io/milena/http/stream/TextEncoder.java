@@ -8,6 +8,7 @@ import io.milena.http.view.ShownRecord;
 import java.io.ByteArrayOutputStream;
 import java.util.function.Supplier;
 import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
 
 /** Records as the body of an answer. */
 final class TextEncoder implements Encoder<ByteString> {
@@ -27,8 +28,12 @@ final class TextEncoder implements Encoder<ByteString> {
   }
 
   @Override
-  public void add(TopicPartition partition, ShownRecord record, Supplier<String> position) {
-    framing.add(bytes, json.write(partition, record, position), position);
+  public void add(
+      TopicPartition partition,
+      ShownRecord record,
+      Supplier<String> position,
+      @Nullable String transaction) {
+    framing.add(bytes, json.write(partition, record, position, transaction), position);
   }
 
   @Override

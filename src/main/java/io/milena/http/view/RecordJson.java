@@ -66,14 +66,6 @@ public record RecordJson(Values style, boolean positions, int cutBytes) {
    * The line, without its end.
    *
    * @param position asked for only if it is wanted
-   */
-  public byte[] write(TopicPartition partition, ShownRecord shown, Supplier<String> position) {
-    return write(partition, shown, position, null);
-  }
-
-  /**
-   * Writes the line of a record that {@code read_committed} consumers may not see.
-   *
    * @param transaction "aborted" or "pending"; null if all consumers see the record
    */
   public byte[] write(

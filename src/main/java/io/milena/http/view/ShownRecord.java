@@ -58,14 +58,15 @@ public final class ShownRecord {
     return value;
   }
 
-  /** Returns the record as a row of CSV. */
-  public String csvRow(TopicPartition partition) {
+  /** Returns the record as a row of CSV, with the state of its transaction in the last column. */
+  public String csvRow(TopicPartition partition, @Nullable String transaction) {
     return CsvRecord.row(
         partition,
         stored.offset(),
         stored.timestamp(),
         CsvRecord.Cell.of(key().bytes(), key().format()),
         CsvRecord.Cell.of(value().bytes(), value().format()),
-        stored.headers());
+        stored.headers(),
+        transaction == null ? "" : transaction);
   }
 }

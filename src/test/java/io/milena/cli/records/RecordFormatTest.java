@@ -145,4 +145,11 @@ class RecordFormatTest {
   private static byte[] utf8(String text) {
     return text.getBytes(StandardCharsets.UTF_8);
   }
+
+  @Test
+  void anAbortedRecordIsNotCopied() {
+    byte[] line = utf8("{\"value\":\"v\",\"transaction\":\"aborted\"}");
+    assertThatThrownBy(() -> RecordJson.read(line, "t", null, false))
+        .hasMessageContaining("isolation=read_committed");
+  }
 }
