@@ -173,9 +173,10 @@ public final class ConsumeCommand implements Callable<Integer> {
   @Option(
       names = "--isolation",
       paramLabel = "LEVEL",
-      defaultValue = "read_uncommitted",
-      description = "${COMPLETION-CANDIDATES}. Default: ${DEFAULT-VALUE}.")
-  private Isolation isolation = Isolation.READ_UNCOMMITTED;
+      description =
+          "${COMPLETION-CANDIDATES}. Default: read_uncommitted, with a warning if the output"
+              + " includes aborted records.")
+  private @Nullable Isolation isolation;
 
   @Option(
       names = "--raw",
@@ -219,7 +220,9 @@ public final class ConsumeCommand implements Callable<Integer> {
     OutputStream out =
         new BufferedOutputStream(
             new FileOutputStream(FileDescriptor.out), OUTPUT_BUFFER_SIZE_BYTES);
-    try (KafkaConsumer<byte[], byte[]> consumer = connection.consumer(settings(start))) {
+    try (KafkaConsumer<byte[], byte[]> consumer = connection.consumer(settings(start));
+        var uncommitted =
+            new UncommittedRecordCheck(connection, output::warning, isolation == null)) {
       Thread interrupt = new Thread(() -> interrupt(consumer, isDone), "interrupt");
       Runtime.getRuntime().addShutdownHook(interrupt);
       if (isCsv) {
@@ -228,7 +231,14 @@ public final class ConsumeCommand implements Callable<Integer> {
       }
       ConsumeLoop loop =
           new ConsumeLoop(
-              consumer, connection, format, out, output::warning, count, isFollowing || isTail);
+              consumer,
+              connection,
+              format,
+              out,
+              output::warning,
+              uncommitted,
+              count,
+              isFollowing || isTail);
       long printed = group == null ? loop.read(topic, partitions, start) : loop.readInGroup(topic);
       if (printed == 0 && !output.isJson()) {
         output.remark(
@@ -263,7 +273,9 @@ public final class ConsumeCommand implements Callable<Integer> {
 
   private Map<String, String> settings(StartOffset start) {
     Map<String, String> settings = new LinkedHashMap<>();
-    settings.put(ConsumerConfig.ISOLATION_LEVEL_CONFIG, isolation.toString());
+    settings.put(
+        ConsumerConfig.ISOLATION_LEVEL_CONFIG,
+        Objects.requireNonNullElse(isolation, Isolation.READ_UNCOMMITTED).toString());
     if (group != null) {
       settings.put(ConsumerConfig.GROUP_ID_CONFIG, group);
       settings.put(

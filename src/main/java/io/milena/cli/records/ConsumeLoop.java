@@ -42,6 +42,7 @@ final class ConsumeLoop {
   private final RecordFormat format;
   private final OutputStream out;
   private final Consumer<String> warnings;
+  private final UncommittedRecordCheck uncommitted;
   private final long countMax;
   private final boolean isFollowing;
   private final Map<TopicPartition, OffsetAndMetadata> printed = new HashMap<>();
@@ -57,6 +58,7 @@ final class ConsumeLoop {
       RecordFormat format,
       OutputStream out,
       Consumer<String> warnings,
+      UncommittedRecordCheck uncommitted,
       long countMax,
       boolean isFollowing) {
     this.consumer = consumer;
@@ -65,6 +67,7 @@ final class ConsumeLoop {
     this.format = format;
     this.out = out;
     this.warnings = warnings;
+    this.uncommitted = uncommitted;
     this.countMax = countMax;
     this.isFollowing = isFollowing;
   }
@@ -155,9 +158,11 @@ final class ConsumeLoop {
   private void poll(String topic) throws IOException {
     ConsumerRecords<byte[], byte[]> records = consumer.poll(POLL_TIMEOUT);
     write(records);
+    Set<TopicPartition> assigned = consumer.assignment();
+    uncommitted.check(each -> assigned.contains(each) ? consumer.position(each, timeout) : -1);
     if (!records.isEmpty()) {
       lastRecordNanos = System.nanoTime();
-    } else if (!consumer.assignment().isEmpty()) {
+    } else if (!assigned.isEmpty()) {
       onNothing(topic);
     }
   }
@@ -211,9 +216,10 @@ final class ConsumeLoop {
         }
         format.write(record, out);
         count++;
+        TopicPartition partition = new TopicPartition(record.topic(), record.partition());
+        uncommitted.onPrinted(partition, record.offset());
         printed.put(
-            new TopicPartition(record.topic(), record.partition()),
-            new OffsetAndMetadata(record.offset() + 1, record.leaderEpoch(), ""));
+            partition, new OffsetAndMetadata(record.offset() + 1, record.leaderEpoch(), ""));
       }
       out.flush();
     } catch (IOException e) {
