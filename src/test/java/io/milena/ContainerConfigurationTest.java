@@ -168,4 +168,30 @@ class ContainerConfigurationTest {
             Map.entry("milena.http", "off"),
             Map.entry("num.partitions", "5"));
   }
+
+  @Test
+  void bitnamisClientAuthenticationAppliesToListenersInLowerCaseOrInAMountedFile()
+      throws Exception {
+    Files.writeString(
+        Files.createDirectories(directory.resolve("bitnami/kafka/config"))
+            .resolve("server.properties"),
+        "listeners = a://:1,\\\n"
+            + "  client://:2\r\n"
+            + "listener.security.protocol.map=A:PLAINTEXT,client:ssl\n"
+            + "ssl.keystore.location=/k");
+    assertThat(configured(Map.of("KAFKA_TLS_CLIENT_AUTH", "required")))
+        .containsEntry("ssl.client.auth", "required");
+  }
+
+  @Test
+  void bitnamisDefaultUserIsNotAddedToTheOperatorsJaasFile() throws Exception {
+    assertThat(
+            configured(
+                Map.of(
+                    "KAFKA_CFG_LISTENERS", "SASL_PLAINTEXT://:9092",
+                    "KAFKA_CFG_INTER_BROKER_LISTENER_NAME", "SASL_PLAINTEXT",
+                    "KAFKA_OPTS", "-Djava.security.auth.login.config=/etc/jaas.conf")))
+        .doesNotContainKeys(
+            "milena.users.file", "listener.name.sasl_plaintext.plain.sasl.jaas.config");
+  }
 }
