@@ -270,6 +270,8 @@ final class Connection {
       return;
     }
     if (count == 0) {
+      // TLS may have buffered another whole record, which the selector does not report.
+      updateInterest();
       return;
     }
     loop.metrics.bytesIn.add(count);
