@@ -54,6 +54,19 @@ class ContainerConfigurationTest {
   }
 
   @Test
+  void restProxyProtectionsAreNotDroppedWhenItsListenerIsOpened() throws Exception {
+    assertThat(
+            configured(
+                Map.of(
+                    "KAFKA_REST_LISTENERS", "http://0.0.0.0:8082",
+                    "KAFKA_REST_AUTHENTICATION_METHOD", "BASIC",
+                    "KAFKA_REST_SERVICE_HOST", "10.0.0.1")))
+        .containsEntry("milena.http", "0.0.0.0:8082")
+        .containsEntry("kafka.rest.authentication.method", "BASIC")
+        .doesNotContainKey("kafka.rest.service.host");
+  }
+
+  @Test
   void namesAndValuesArriveUnchanged() throws Exception {
     assertThat(
             configured(

@@ -129,6 +129,13 @@ class UnsupportedNodeConfigsTest {
     "authoriser.class.name, example.Authorizer",
     "create.topics.policy.class.name, example.Policy",
     "log.message.timestamp.difference.max.ms, 1000",
+    "quota.producer.default, 1048576",
+    "quota.consumer.default, 1048576",
+    "kafka.rest.api.endpoints.blocklist, api.v3.topics.delete",
+    "kafka.rest.api.v2.enable, false",
+    "kafka.rest.api.v3.produce.rate.limit.enabled, true",
+    "kafka.rest.kafka.rest.resource.extension.class, example.SecurityExtension",
+    "confluent.http.server.authentication.method, BASIC",
     "kafka.rest.authentication.method, BASIC"
   })
   void aRestrictionThatWouldNotApplyIsRejected(String name, String value) {
