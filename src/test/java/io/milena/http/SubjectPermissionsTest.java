@@ -152,6 +152,18 @@ class SubjectPermissionsTest {
   }
 
   @Test
+  void aStoredRecordNameMayContainHyphens() {
+    String versions = "/subjects/orders-my-db.shop.Row/versions";
+    String schema = body("JSON", "{'title':'my-db.shop.Row'}");
+    // Until a schema is stored, the subject may as well belong to the topic orders-my.
+    assertThat(allowed("POST", versions, schema)).isEmpty();
+    assertThat(send("root", "POST", versions, schema).statusCode()).isEqualTo(200);
+    assertThat(allowed("GET", versions + "/latest", "")).isEqualTo("reader writer");
+    assertThat(allowed("POST", versions, schema)).isEqualTo("writer");
+    assertThat(allowed("POST", versions, body("JSON", "{'title':'other'}"))).isEmpty();
+  }
+
+  @Test
   void aWriterCannotOpenAPrivateSubjectByNamingARecordAfterIt() {
     assertThat(
             send("root", "POST", "/subjects/private/versions", record("com.hr.Private"))

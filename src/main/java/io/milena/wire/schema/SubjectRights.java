@@ -131,9 +131,32 @@ public final class SubjectRights {
         hyphen < 0
             ? isAllowedOnSharedSubjects(operation)
             : caller.allows(operation, ResourceType.TOPIC, name.substring(0, hyphen));
-    return isAllowed
-        && !isDenied(operation, name)
-        && isRecordName(name.substring(hyphen + 1), subject, operation, sent);
+    return ((isAllowed && isRecordName(name.substring(hyphen + 1), subject, operation, sent))
+            || isAllowedByHyphenatedName(operation, subject, sent))
+        && !isDenied(operation, name);
+  }
+
+  /**
+   * Handles a record name with hyphens, such as a JSON title or one of Debezium's. Only a stored
+   * schema can establish such a name. Otherwise a writer of {@code orders} could create the
+   * subjects of {@code orders-eu} by calling a record {@code eu-shop.Order}.
+   */
+  private boolean isAllowedByHyphenatedName(
+      AclOperation operation, String subject, @Nullable SchemaContent sent) {
+    String name = Subjects.plain(subject);
+    if (name.indexOf('-') == name.lastIndexOf('-')) {
+      return false;
+    }
+    return registry.versions(subject, true).reversed().stream()
+        .limit(1)
+        .flatMap(latest -> recordNames(latest.content()).stream())
+        .filter(record -> record.contains("-") && name.endsWith("-" + record))
+        .anyMatch(record ->
+            caller.allows(
+                    operation,
+                    ResourceType.TOPIC,
+                    name.substring(0, name.length() - record.length() - 1))
+                && isRecordName(record, subject, operation, sent));
   }
 
   private boolean isAllowedOnSharedSubjects(AclOperation operation) {
