@@ -5,7 +5,7 @@ set -euo pipefail
 here=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")" && pwd)
 user=1000  # as theirs: directories of the host that are mounted are often this user's
 
-mkdir -p /etc/confluent /etc/kafka/secrets /opt/kafka/{bin,config} /opt/bitnami /bitnami/kafka/{config,data} /var/lib/kafka/data /mnt/shared/config
+mkdir -p /etc/confluent /etc/kafka/secrets /opt/kafka/{bin,config,libs} /opt/bitnami /bitnami/kafka/{config,data} /var/lib/kafka/data /mnt/shared/config
 cp -R "$here/scripts" /etc/confluent/docker  # a copy: Testcontainers changes some of them
 ln -s /etc/confluent/docker /etc/kafka/docker
 ln -s /opt/kafka /opt/bitnami/kafka

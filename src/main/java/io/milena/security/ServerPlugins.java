@@ -38,6 +38,9 @@ public final class ServerPlugins implements AutoCloseable {
   /** The setting that lists the directories and jars to load plugins from, separated by commas. */
   public static final String PATH_CONFIG = "milena.server.plugin.path";
 
+  /** The environment variable with further plugins, in the syntax of Java's class path. */
+  private static final String CLASS_PATH_VARIABLE = "MILENA_PLUGIN_CLASSPATH";
+
   /** A node that restarts within its process must not load its plugins a second time. */
   private static final Map<List<Path>, ClassLoader> LOADERS = new ConcurrentHashMap<>();
 
@@ -49,12 +52,17 @@ public final class ServerPlugins implements AutoCloseable {
   }
 
   /**
-   * Returns the plugins on a path. No file is read until a plugin is used.
+   * Returns the plugins on a path, followed by those in {@code MILENA_PLUGIN_CLASSPATH}. No file is
+   * read until a plugin is used.
    *
    * @param path the value of {@link #PATH_CONFIG}; blank for {@code server-plugins} in the
    *     installation directory
    */
   public static ServerPlugins on(String path) {
+    return on(path, System.getenv().getOrDefault(CLASS_PATH_VARIABLE, ""));
+  }
+
+  static ServerPlugins on(String path, String classPath) {
     Stream<Path> entries =
         path.isBlank()
             ? Stream.of(Path.of(System.getProperty("milena.home", ""), "server-plugins"))
@@ -62,7 +70,11 @@ public final class ServerPlugins implements AutoCloseable {
                 .map(String::strip)
                 .filter(entry -> !entry.isEmpty())
                 .map(Path::of);
-    return new ServerPlugins(entries.map(Path::toAbsolutePath).toList());
+    Stream<Path> further =
+        Stream.of(classPath.split(":"))
+            .filter(entry -> !entry.isBlank())
+            .map(entry -> Path.of(entry.replaceFirst("\\*(\\.jar)?$", "")));
+    return new ServerPlugins(Stream.concat(entries, further).map(Path::toAbsolutePath).toList());
   }
 
   /**
@@ -210,6 +222,9 @@ public final class ServerPlugins implements AutoCloseable {
       try (Stream<Path> files = Files.walk(entry, FileVisitOption.FOLLOW_LINKS)) {
         for (Path jar : files.filter(file -> file.toString().endsWith(".jar")).sorted().toList()) {
           urls.add(jar.toUri().toURL());
+        }
+        if (Files.isDirectory(entry)) {
+          urls.add(entry.toUri().toURL()); // for classes and resources outside of jars
         }
       } catch (IOException | UncheckedIOException failure) {
         throw new ConfigException("The plugins in %s cannot be read: %s".formatted(entry, failure));
