@@ -23,6 +23,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.regex.Pattern;
 import org.apache.avro.Conversions;
@@ -70,6 +71,7 @@ sealed interface AvroLogicalType {
     if (type == null) {
       return switch (schema.getType()) {
         case INT, LONG -> DEBEZIUM_TEMPORALS.get(String.valueOf(schema.getProp("connect.name")));
+        case BYTES -> Decimal.ofUnvalidated(schema);
         case RECORD -> VariableScaleDecimal.matches(schema) ? new VariableScaleDecimal() : null;
         default -> null;
       };
@@ -109,6 +111,29 @@ sealed interface AvroLogicalType {
     private static final int UNSCALED_BYTES_MAX = 400;
 
     private static final int SCALE_MAX = 1_000;
+
+    /** The number of digits that always fit in {@link #UNSCALED_BYTES_MAX}. */
+    private static final int PRECISION_MAX = 960;
+
+    /**
+     * Recognizes decimals that Avro treats as plain bytes: those without a valid precision, and
+     * those that only Connect's properties describe. Their consumers still read a number.
+     */
+    static @Nullable Decimal ofUnvalidated(Schema schema) {
+      Object scale;
+      if ("decimal".equals(schema.getProp("logicalType"))) {
+        scale = Objects.requireNonNullElse(schema.getObjectProp("scale"), 0);
+      } else if ("org.apache.kafka.connect.data.Decimal".equals(schema.getProp("connect.name"))
+          && schema.getObjectProp("connect.parameters") instanceof Map<?, ?> parameters) {
+        scale = parameters.get("scale");
+      } else {
+        return null;
+      }
+      String digits = String.valueOf(scale);
+      return digits.matches("-?\\d{1,3}")
+          ? new Decimal(PRECISION_MAX, Integer.parseInt(digits))
+          : null;
+    }
 
     static void print(byte[] unscaled, long scale, JsonGenerator out, Budget budget)
         throws IOException {

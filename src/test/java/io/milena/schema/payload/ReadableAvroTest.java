@@ -61,6 +61,8 @@ class ReadableAvroTest {
           decimal                     | 41.07                          | "\\u0010\\u000B"
           decimal                     | 0.00                           | "\\u0000"
           optional decimal            | 41.07                          | {"bytes":"\\u0010\\u000B"}
+          {'type':'bytes','logicalType':'decimal','scale':2} | 0.65    | "A"
+          {'type':'bytes','connect.name':'org.apache.kafka.connect.data.Decimal','connect.parameters':{'scale':'2'}} | 0.65 | "A"
           optional decimal            | null                           | null
           fixed decimal               | -0.01                          | "ÿÿÿÿ"
           bytes:big-decimal           | 0.065                          | "\\u0002A\\u0006"
