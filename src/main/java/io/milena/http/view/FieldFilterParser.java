@@ -43,7 +43,7 @@ final class FieldFilterParser {
   /** Alternatives, wildcards, regular expressions, JSON, stray quotes and further conditions. */
   private static final Pattern OTHER_SYNTAX =
       Pattern.compile(
-          "\\|\\||\\s(?i:or)\\s|\\*|^[\"'`{\\[(]|^/.*/$|[\\s,;&|][\\w$.\\[\\]]++\\s*+[=!<>]");
+          "\\||\\s(?i:or)\\s|\\*|^[\"'`“”„‘’{\\[(]|^/.*/$|^%|;$|\\D%$|[\\s,;&|][\\w$.\\[\\]]++\\s*+[=!<>]");
 
   private static final Map<String, Operator> OPERATORS =
       Map.of(
@@ -128,6 +128,9 @@ final class FieldFilterParser {
       if (!name.equals("*")) { // Any element of an array matches anyway.
         names.add(name.startsWith("\"") || name.startsWith("'") ? unquote(name) : name);
       }
+    }
+    if (filter.startsWith("@.", begin) || filter.startsWith("/", begin)) {
+      throw invalid("a path starts with a field name or $; write an unusual name as ['/name']");
     }
     if (at == begin) {
       throw invalid("a field name is missing");
