@@ -66,7 +66,7 @@ function Details({ view, query }) {
     <${Figures} of=${[
       ['State', words(group.state), group.protocol_type],
       ['Members', number(group.members)],
-      ['Lag', lagText(group), group.lag === null ? `${count(group.unknown_lag_partitions, 'partition')} without a commit or a leader` : 'records'],
+      ['Lag', lagText(group), group.lag === null ? `${count(group.unknown_lag_partitions, 'partition')} without a valid commit or a leader` : 'records'],
       ['Behind by', duration(ms.at(-1))],
     ]} />
     <div class="plots">

@@ -13,8 +13,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The lag of a group over its partitions. The lag of a partition is unknown if its leader does not
- * respond, or if it holds records and the group has no committed offset for it: only the consumer
- * knows its position and its {@code auto.offset.reset}.
+ * respond, if the committed offset is beyond the log end, or if it holds records and the group has
+ * no committed offset for it: only the consumer knows its position and its {@code
+ * auto.offset.reset}.
  *
  * @param known the sum of the lags that are known, in offsets
  * @param unknownPartitions the number of partitions whose lag is unknown

@@ -151,6 +151,9 @@ public final class Survey {
     }
     Place place = new Place(partition, committed == null ? 0 : committed.offset());
     Backlog backlog = backlogs.get(place);
+    if (backlog == null && place.committed() > led.logEndOffset()) {
+      return null;
+    }
     return backlog != null && backlog.records() == 0 ? 0 : led.lag(place.committed());
   }
 

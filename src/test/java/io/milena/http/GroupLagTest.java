@@ -61,7 +61,7 @@ class GroupLagTest {
       transactional.commitTransaction();
       Await.until(
           () -> get("/records?topic=paid").path("searched").asInt() == 2, "the marker is written");
-      for (int offset : List.of(0, 1)) {
+      for (int offset : List.of(0, 1, 100)) {
         admin
             .alterConsumerGroupOffsets(
                 "at-" + offset,
@@ -133,6 +133,16 @@ class GroupLagTest {
               .formatted(name, lag);
       Await.until(() -> http.get("/metrics").body().contains(metric), metric);
     }
+  }
+
+  @Test
+  void anOffsetBeyondTheLogEndHasUnknownLag() throws Exception {
+    assertThat(get("/live/groups/at-100?follow=false").findValuesAsText("lag"))
+        .containsOnly("null");
+    assertThat(get(groups + "at-100/lag-summary").path("total_lag").isNull()).isTrue();
+    assertThat(describe("at-100")).contains("lag unknown in 1 partition");
+    String metric = "milena_group_lag_unknown_partitions{group=\"at-100\"} 1";
+    Await.until(() -> http.get("/metrics").body().contains(metric), metric);
   }
 
   @Test

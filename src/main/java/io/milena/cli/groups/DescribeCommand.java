@@ -172,7 +172,8 @@ final class DescribeCommand implements Callable<Integer> {
           end == null || drained.contains(partition)
               ? 0
               : Math.max(0, end - positions.getOrDefault(partition, 0L));
-      Long lag = end == null || (offset == null && unread > 0) ? null : unread;
+      Long lag =
+          end == null || (offset == null ? unread > 0 : offset.offset() > end) ? null : unread;
       total = total.plus(lag);
       MemberDescription owner = owners.get(partition);
       rows.addObject()

@@ -138,7 +138,9 @@ final class Observation implements AutoCloseable {
     for (Place place : places) {
       NodeReport.Partition led =
           survey.partition(place.partition().topic(), place.partition().partition());
-      if (led == null || led.lag(place.committed()) == 0) {
+      // An offset beyond the surveyed end may just be newer than the survey: the leader knows.
+      if (led == null
+          || (led.lag(place.committed()) == 0 && place.committed() <= led.logEndOffset())) {
         continue;
       }
       Measured known = backlogs.get(place);

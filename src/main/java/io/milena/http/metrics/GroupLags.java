@@ -223,7 +223,7 @@ final class GroupLags implements MultiCollector {
     Samples unknown =
         new Samples(
             "milena_group_lag_unknown_partitions",
-            "Partitions of a group whose lag is unknown: no committed offset, or no leader");
+            "Partitions of a group whose lag is unknown: no valid committed offset, or no leader");
     partitionsByGroup.forEach((group, partitions) ->
         unknown.add(
             partitions.stream()

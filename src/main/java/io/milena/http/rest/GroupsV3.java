@@ -296,13 +296,11 @@ public final class GroupsV3 {
                 long lag = Math.max(0, end - place.committed());
                 lag = backlog == null ? lag : Math.min(lag, backlog.records());
                 Long committed = offsets.containsKey(partition) ? place.committed() : null;
+                boolean isUnknown =
+                    committed == null ? lag > 0 : backlog == null && committed > end;
                 lags.add(
                     new Lag(
-                        partition,
-                        readers.get(partition),
-                        committed,
-                        end,
-                        committed == null && lag > 0 ? null : lag));
+                        partition, readers.get(partition), committed, end, isUnknown ? null : lag));
               }
               return lags;
             },

@@ -46,12 +46,17 @@ final class BacklogReader {
     this.replicas = replicas;
   }
 
-  /** Those of the places that lie in partitions led here. */
+  /**
+   * Reads the backlogs in the partitions that this node leads. An offset beyond the log end has
+   * none: the consumer will reset its position, so its lag is unknown.
+   */
   Map<Place, Backlog> read(List<Place> places) {
     Map<Place, Backlog> found = HashMap.newHashMap(places.size());
     for (Place place : places) {
       Replica replica = replicas.find(place.partition());
-      if (replica != null && replica.view().role() == ReplicaRole.LEADER) {
+      if (replica != null
+          && replica.view().role() == ReplicaRole.LEADER
+          && place.committed() <= replica.view().log().logEndOffset()) {
         found.put(place, read(replica.view(), place));
       }
     }
