@@ -52,7 +52,7 @@ class SmallHeapIT {
         create(admin, "second", 1_000);
         assertThatThrownBy(() -> create(admin, "third", 1_000))
             .hasCauseInstanceOf(PolicyViolationException.class)
-            .hasMessageContainingAll("Node 1 has no room for 1000 more", "MILENA_HEAP=64m");
+            .hasMessageContainingAll("Node 1 has no capacity for 1000 more", "MILENA_HEAP=64m");
         assertThatThrownBy(() ->
                 admin
                     .createPartitions(Map.of("first", NewPartitions.increaseTo(2_000)))

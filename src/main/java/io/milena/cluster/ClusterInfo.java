@@ -20,13 +20,14 @@ import java.util.stream.Collectors;
 import org.apache.kafka.common.Uuid;
 
 /**
- * What a node must know of a cluster to join it, or to find the others again when it starts.
+ * The information that a node needs to join a cluster, or to find the other nodes after a restart.
  *
- * @param clusterId of the cluster
- * @param imageIndex of the image that says so
- * @param nodes every registered node, by id
- * @param fenced ids of those that are fenced
- * @param secret that the nodes of the cluster know each other by; empty where it is not told
+ * @param clusterId the cluster ID
+ * @param imageIndex the index of the metadata image that this information comes from
+ * @param nodes all registered nodes, sorted by ID
+ * @param fenced the IDs of the fenced nodes
+ * @param secret the cluster secret with which nodes authenticate each other; empty if it is
+ *     withheld
  */
 public record ClusterInfo(
     Uuid clusterId, long imageIndex, List<Member> nodes, Set<Integer> fenced, String secret) {
@@ -34,7 +35,7 @@ public record ClusterInfo(
   /**
    * A registered node.
    *
-   * @param nodeEpoch of the registration that the address is from
+   * @param nodeEpoch the epoch of the registration that contains the address
    */
   public record Member(int nodeId, long nodeEpoch, ClusterAddress address) {}
 
@@ -43,7 +44,7 @@ public record ClusterInfo(
     fenced = Set.copyOf(fenced);
   }
 
-  /** What an image says; of a cluster that has its id. */
+  /** Extracts the information from an image, which must have a cluster ID. */
   public static ClusterInfo of(MetadataImage image) {
     return new ClusterInfo(
         image.clusterId().orElseThrow(),
@@ -59,24 +60,24 @@ public record ClusterInfo(
         "");
   }
 
-  /** The same for a node that may join. */
+  /** Returns a copy that includes the secret, for a node that is allowed to join. */
   public ClusterInfo withSecret(String told) {
     return new ClusterInfo(clusterId, imageIndex, nodes, fenced, told);
   }
 
-  /** One above the largest id there is. */
+  /** Returns the highest registered node ID plus one. */
   public int nextNodeId() {
     return 1 + nodes.stream().mapToInt(Member::nodeId).max().orElse(0);
   }
 
   /**
-   * Whether the cluster has gone on without a life of a node: its registration is not there any
-   * more, or it is fenced. What was known to that node itself is not told again: it is from before
-   * it was live. What another cluster says, whose node has come to an address of this one's, is
-   * nothing.
+   * Checks whether the cluster has evicted an incarnation of a node, by fencing it or by removing
+   * or replacing its registration. Information that is no newer than the node's own is ignored,
+   * because it predates the node's unfencing. So is information from a different cluster, whose
+   * node may have taken over a known address.
    *
-   * @param known as that node itself sees its cluster
-   * @return the reason, for people
+   * @param known the node's own view of its cluster
+   * @return a human-readable reason, or empty if the node has not been evicted
    */
   public Optional<String> hasGivenUp(int nodeId, long nodeEpoch, ClusterInfo known) {
     if (!clusterId.equals(known.clusterId) || imageIndex <= known.imageIndex) {
@@ -85,15 +86,15 @@ public record ClusterInfo(
     boolean isRegistered =
         nodes.stream().anyMatch(node -> node.nodeId() == nodeId && node.nodeEpoch() == nodeEpoch);
     if (!isRegistered) {
-      return Optional.of("its registration is not there any more");
+      return Optional.of("its registration no longer exists");
     }
     return fenced.contains(nodeId) ? Optional.of("it was fenced") : Optional.empty();
   }
 
   /**
-   * As an answer to CLUSTER_INFO, version 0: cluster id (2 x int64), index of the image (int64),
-   * number of nodes (int32), and of each id (int32), node epoch (int64), host (UTF), port (int32),
-   * whether it is fenced (boolean); the secret (UTF).
+   * Encodes the CLUSTER_INFO response, version 0: cluster ID (2 x int64), image index (int64), node
+   * count (int32); for each node its ID (int32), node epoch (int64), host (UTF), port (int32) and
+   * fenced flag (boolean); then the secret (UTF).
    */
   public byte[] encode() {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
@@ -117,9 +118,9 @@ public record ClusterInfo(
   }
 
   /**
-   * Reads {@link #encode}'s bytes.
+   * Decodes the output of {@link #encode}.
    *
-   * @throws IOException where they are something else
+   * @throws IOException if the bytes are malformed
    */
   public static ClusterInfo decode(ByteBuffer body) throws IOException {
     byte[] bytes = new byte[body.remaining()];

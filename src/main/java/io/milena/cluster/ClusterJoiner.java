@@ -19,10 +19,10 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Brings a live node into the Akka cluster of the other live nodes. The metadata group says who
- * that is: the node whose registration is the oldest begins the cluster if none of the others is in
- * one yet, and every other waits until it can join one. So that, whatever starts first, one cluster
- * comes of it.
+ * Joins a live node to the Akka cluster, using the live nodes in the metadata image as seed nodes.
+ * The node with the oldest registration forms the cluster if no other node is a member yet, and all
+ * others wait until they can join. Exactly one cluster therefore forms, regardless of startup
+ * order.
  */
 public final class ClusterJoiner extends AbstractOnMessageBehavior<ClusterJoiner.Command> {
 
@@ -36,7 +36,7 @@ public final class ClusterJoiner extends AbstractOnMessageBehavior<ClusterJoiner
   private final AtomicBoolean lookWaits = new AtomicBoolean(true);
   private List<Address> asked = List.of();
 
-  /** Joins as soon as the image says that this node is live, without anyone waiting for it. */
+  /** Starts joining in the background, as soon as the image shows this node as live. */
   public static void start(ActorSystem<?> system, int nodeId, MetadataService metadata) {
     system.systemActorOf(
         Behaviors.<Command>setup(context -> new ClusterJoiner(context, nodeId, metadata)),
@@ -78,9 +78,10 @@ public final class ClusterJoiner extends AbstractOnMessageBehavior<ClusterJoiner
   }
 
   /**
-   * The live nodes, the oldest registration first; none while this node is not live itself.
+   * Returns the addresses of the live nodes, oldest registration first, or none while this node is
+   * not live.
    *
-   * @param protocol of Akka's addresses
+   * @param protocol the protocol of Akka's addresses
    */
   static List<Address> seeds(MetadataImage image, int nodeId, String protocol, String system) {
     NodeImage self = image.nodes().get(nodeId);

@@ -4,19 +4,21 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * The load of every replica set as the nodes have told it lately: CPU that leaders spend on
- * clients, in microseconds a second. Any thread may read it.
+ * The most recently reported load of every replica set: the CPU time that its leader spends on
+ * clients, in microseconds per second. Any thread may read it.
  */
 public final class ClusterLoad {
 
   private volatile Map<Integer, Long> bySet = Map.of();
 
-  /** By set; those that are idle are not in it. */
+  /** Returns the load by set ID. Idle sets are omitted. */
   public Map<Integer, Long> bySet() {
     return bySet;
   }
 
-  /** What each node told of the sets it leads, or led a moment ago. */
+  /**
+   * Replaces the load with the sum of each node's report on the sets that it leads or recently led.
+   */
   void told(Iterable<Map<Integer, Long>> byNode) {
     Map<Integer, Long> sum = new HashMap<>();
     byNode.forEach(loads -> loads.forEach((set, load) -> sum.merge(set, load, Long::sum)));

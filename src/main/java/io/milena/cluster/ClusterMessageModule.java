@@ -21,16 +21,17 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 
 /**
- * How Jackson writes what crosses nodes and is not annotated itself: the metadata group's commands
- * and replies, each with its simple class name as its kind, and Kafka's classes in them. A new
- * command or reply needs nothing here, unless an {@code ItemResult} has a new kind of key. Akka
- * loads it ({@code akka.serialization.jackson.jackson-modules} in reference.conf).
+ * Configures Jackson for the inter-node message types that have no annotations: metadata commands
+ * and replies, which are tagged with their simple class names, and the Kafka classes that they
+ * contain. A new command or reply needs no change here unless an {@code ItemResult} gets a new key
+ * type. Akka loads this module through {@code akka.serialization.jackson.jackson-modules} in
+ * reference.conf.
  */
 public final class ClusterMessageModule extends SimpleModule {
 
   private static final long serialVersionUID = 1;
 
-  /** Akka's constructor. */
+  /** Called by Akka through reflection. */
   public ClusterMessageModule() {
     super("milena-cluster-messages");
     for (Class<?> root :
@@ -64,7 +65,7 @@ public final class ClusterMessageModule extends SimpleModule {
     Object key();
   }
 
-  @SuppressWarnings({"UnusedVariable", "UnusedMethod"}) // what Jackson reads is their declaration
+  @SuppressWarnings({"UnusedVariable", "UnusedMethod"}) // Jackson reads only the declarations.
   private abstract static class ConfigResourceFormat {
     @JsonCreator
     ConfigResourceFormat(
@@ -80,7 +81,7 @@ public final class ClusterMessageModule extends SimpleModule {
     abstract boolean isDefault();
   }
 
-  @SuppressWarnings("UnusedVariable") // what Jackson reads is its declaration
+  @SuppressWarnings("UnusedVariable") // Jackson reads only the declarations.
   private abstract static class TopicPartitionFormat {
     @JsonCreator
     TopicPartitionFormat(

@@ -8,8 +8,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Hands the node's {@link MetadataService} to what Akka creates by itself, before there is one: the
- * downing provider.
+ * An Akka extension that passes the node's {@link MetadataService} to the downing provider, which
+ * Akka creates before the service exists.
  */
 public final class ClusterMetadata implements Extension {
 
@@ -17,17 +17,17 @@ public final class ClusterMetadata implements Extension {
 
   private ClusterMetadata() {}
 
-  /** The one of an actor system. */
+  /** Returns the instance of an actor system. */
   public static ClusterMetadata get(ActorSystem<?> system) {
     return Id.INSTANCE.apply(system);
   }
 
-  /** The node has its metadata service. Only the first call counts. */
+  /** Provides the metadata service. Only the first call has an effect. */
   public void provide(MetadataService metadata) {
     service.complete(metadata);
   }
 
-  /** Completes once the node has its metadata service. */
+  /** Returns a stage that completes when the metadata service is available. */
   public CompletionStage<MetadataService> whenProvided() {
     return service.minimalCompletionStage();
   }

@@ -14,13 +14,14 @@ import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The file in a data directory that says where the other nodes were, so that a node that starts
- * again finds them without being told; and whether the node founded the cluster, which decides what
- * its metadata log begins with. A node that founded one and has not met others has no such file.
+ * The file in a data directory that stores the last known addresses of the other nodes, so that a
+ * restarted node can find them without configuration. It also records whether the node bootstrapped
+ * the cluster, which determines how its metadata log begins. A node that bootstrapped a cluster and
+ * has never seen another node has no such file.
  *
- * @param founder true where the node began as the only voter of a new cluster
- * @param nodes as last registered, itself included
- * @param copyOf id of the cluster that this one began as a copy of; null for none
+ * @param founder true if the node started as the only voter of a new cluster
+ * @param nodes the latest registrations, including this node's
+ * @param copyOf the ID of the cluster that this one was copied from, or null
  */
 public record KnownNodes(boolean founder, List<Known> nodes, @Nullable String copyOf) {
 
@@ -38,7 +39,7 @@ public record KnownNodes(boolean founder, List<Known> nodes, @Nullable String co
     this.copyOf = copyOf;
   }
 
-  /** Of a cluster that this node joins or belongs to. */
+  /** Creates the file's contents for a cluster that this node is joining or belongs to. */
   public static KnownNodes of(boolean founder, ClusterInfo cluster, Optional<Uuid> copyOf) {
     return new KnownNodes(
         founder,
@@ -51,8 +52,8 @@ public record KnownNodes(boolean founder, List<Known> nodes, @Nullable String co
   }
 
   /**
-   * What a copy of the cluster's directories knows when it begins: who its nodes are, but not
-   * where. They have other addresses than those of the original.
+   * Returns the initial contents for a copy of the cluster's directories. The node IDs are
+   * retained, but the addresses are cleared because they belong to the original cluster.
    */
   public KnownNodes ofCopy(String original) {
     return new KnownNodes(
@@ -68,7 +69,7 @@ public record KnownNodes(boolean founder, List<Known> nodes, @Nullable String co
         original);
   }
 
-  /** The same nodes, without where they come from. */
+  /** Returns the nodes as cluster members. */
   public List<ClusterInfo.Member> members() {
     return nodes.stream()
         .map(node ->
@@ -78,9 +79,9 @@ public record KnownNodes(boolean founder, List<Known> nodes, @Nullable String co
   }
 
   /**
-   * Reads a data directory's file; empty without one.
+   * Reads the file in a data directory, or returns empty if it does not exist.
    *
-   * @throws IOException where it cannot be read or is damaged; the message names it
+   * @throws IOException if the file is unreadable or corrupt; the message names the file
    */
   public static Optional<KnownNodes> read(Path directory) throws IOException {
     Path file = directory.resolve(FILE);
@@ -90,11 +91,11 @@ public record KnownNodes(boolean founder, List<Known> nodes, @Nullable String co
     try {
       return Optional.of(new JsonMapper().readValue(Files.readAllBytes(file), KnownNodes.class));
     } catch (JacksonException damaged) {
-      throw new IOException(file + " is damaged: " + damaged.getOriginalMessage(), damaged);
+      throw new IOException(file + " is corrupt: " + damaged.getOriginalMessage(), damaged);
     }
   }
 
-  /** Replaces a data directory's file, durably. */
+  /** Durably replaces the file in a data directory. */
   public void write(Path directory) throws IOException {
     AtomicFileWriter.write(directory.resolve(FILE), new JsonMapper().writeValueAsBytes(this));
   }

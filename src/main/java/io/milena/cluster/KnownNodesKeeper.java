@@ -27,9 +27,11 @@ public final class KnownNodesKeeper implements MetadataListener {
   private @Nullable KnownNodes written;
 
   /**
-   * @param founder what the file says of this node
-   * @param copyOf what it says of its cluster
-   * @param io writes it
+   * Creates the listener.
+   *
+   * @param founder whether this node bootstrapped the cluster
+   * @param copyOf the ID of the cluster that this one was copied from, if any
+   * @param io the executor that writes the file
    */
   public KnownNodesKeeper(
       int self, boolean founder, Optional<Uuid> copyOf, Path directory, Executor io) {
@@ -50,7 +52,7 @@ public final class KnownNodesKeeper implements MetadataListener {
     try {
       io.execute(this::write);
     } catch (RejectedExecutionException stopping) {
-      LOG.debug("{} is not updated: the node stops", directory);
+      LOG.debug("Not updating the known nodes in {} because the node is stopping", directory);
     }
   }
 
@@ -68,8 +70,8 @@ public final class KnownNodesKeeper implements MetadataListener {
       written = known;
     } catch (IOException failure) {
       LOG.warn(
-          "cannot write down the addresses of the other nodes in {}: {}. Should they change, this"
-              + " node may need --join to find them at its next start",
+          "Cannot store the addresses of the other nodes in {}: {}. If they change, this node may"
+              + " need --join to find them at its next start",
           directory,
           failure.getMessage());
     }

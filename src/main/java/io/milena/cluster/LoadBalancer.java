@@ -24,27 +24,30 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Measures the load of the sets that its node leads and tells the other nodes, so that each knows
- * all of it; idle nodes say nothing. The live node with the smallest id also plans, see {@link
- * LoadBalance}: should two think so for a moment, the metadata group refuses what is out of date.
+ * Measures the load of the replica sets that this node leads and broadcasts it, so that every node
+ * knows the load of the whole cluster. Idle nodes send nothing. The live node with the lowest ID
+ * also runs the {@link LoadBalance} planner. If two nodes briefly both do so, the metadata quorum
+ * rejects the stale commands.
  */
 public final class LoadBalancer extends AbstractOnMessageBehavior<LoadBalancer.Command> {
 
   private static final Logger LOG = LoggerFactory.getLogger(LoadBalancer.class);
   private static final String NAME = "load";
 
-  /** Looks after which what a node told counts no more. */
+  /** The number of checks after which a node's load report expires. */
   private static final int TOLD_LOOKS_MAX = 3;
 
   /**
-   * @param enabled {@code milena.balance.load}; false undoes what was placed
-   * @param interval {@code milena.balance.interval}: between two looks
+   * The load balancing settings.
+   *
+   * @param enabled {@code milena.balance.load}; false undoes all existing placements
+   * @param interval {@code milena.balance.interval}: the time between two checks
    */
   public record Settings(boolean enabled, Duration interval) {}
 
   sealed interface Command {}
 
-  /** What a node measured of the sets that it leads. */
+  /** A node's report on the load of the sets that it leads. */
   record Told(int nodeId, long nodeEpoch, Map<Integer, Long> loadBySet)
       implements Command, ClusterMessage {}
 
@@ -58,7 +61,7 @@ public final class LoadBalancer extends AbstractOnMessageBehavior<LoadBalancer.C
       @Nullable Throwable failure)
       implements Command {}
 
-  /** What was told, and at which look. */
+  /** A load report and the check at which it was received. */
   private record Heard(Map<Integer, Long> loadBySet, int atLook) {}
 
   private final int nodeId;
@@ -74,9 +77,9 @@ public final class LoadBalancer extends AbstractOnMessageBehavior<LoadBalancer.C
   private int look;
 
   /**
-   * Begins to measure, and to plan where that is this node's part.
+   * Starts measuring the load, and planning moves whenever this node is the planner.
    *
-   * @param load gets to know what all nodes tell
+   * @param load receives the combined reports of all nodes
    */
   public static void start(
       ActorSystem<?> system,
@@ -185,9 +188,12 @@ public final class LoadBalancer extends AbstractOnMessageBehavior<LoadBalancer.C
 
   private static void onDecided(Decided decided) {
     if (decided.reply() == null) {
-      LOG.debug("Not decided: {}", decided.move().reason(), decided.failure());
+      LOG.debug("Leader placement was not decided: {}", decided.move().reason(), decided.failure());
     } else if (decided.reply().error() != Errors.NONE) {
-      LOG.debug("Out of date ({}): {}", decided.reply().message(), decided.move().reason());
+      LOG.debug(
+          "Leader placement was rejected as stale ({}): {}",
+          decided.reply().message(),
+          decided.move().reason());
     } else {
       LOG.info("Balancing by load: {}", decided.move().reason());
     }

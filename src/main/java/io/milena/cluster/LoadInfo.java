@@ -17,19 +17,19 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * How the load of a cluster lies on its nodes, for people: CPU that leaders spend on clients, in
- * microseconds a second.
+ * The distribution of load over a cluster's nodes, for display. Load is the CPU time that leaders
+ * spend on clients, in microseconds per second.
  *
- * @param byNode of the nodes that can lead
- * @param placed the replica sets whose leader was placed by load, by id
+ * @param byNode the load of each node that can lead
+ * @param placed the replica sets whose leader was placed by load, sorted by ID
  */
 public record LoadInfo(Map<Integer, Long> byNode, List<PlacedSet> placed) {
 
   /**
-   * A set that the load has led by another replica than the preferred one.
+   * A set for which load balancing has chosen a leader other than the preferred one.
    *
-   * @param leader who leads it now, or {@link ReplicaSetImage#NO_LEADER}
-   * @param load of the set
+   * @param leader the current leader, or {@link ReplicaSetImage#NO_LEADER}
+   * @param load the load of the set
    */
   public record PlacedSet(
       int id, int partitions, int preferredLeader, int placedLeader, int leader, long load) {}
@@ -39,7 +39,7 @@ public record LoadInfo(Map<Integer, Long> byNode, List<PlacedSet> placed) {
     placed = List.copyOf(placed);
   }
 
-  /** What an image and the load of its sets come to. */
+  /** Computes the distribution from an image and the load of its sets. */
   public static LoadInfo of(MetadataImage image, Map<Integer, Long> loadBySet) {
     List<PlacedSet> placed =
         image.replicaSets().values().stream()
@@ -66,9 +66,9 @@ public record LoadInfo(Map<Integer, Long> byNode, List<PlacedSet> placed) {
   }
 
   /**
-   * As an answer to CLUSTER_LOAD, version 0: number of nodes (int32), and of each id (int32) and
-   * load (int64); number of placed sets (int32), and of each id, partitions, preferred leader,
-   * placed leader, leader (int32 each) and load (int64).
+   * Encodes the CLUSTER_LOAD response, version 0: node count (int32); for each node its ID (int32)
+   * and load (int64); placed set count (int32); for each set its ID, partition count, preferred
+   * leader, placed leader and leader (int32 each), and load (int64).
    */
   public byte[] encode() {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
@@ -94,9 +94,9 @@ public record LoadInfo(Map<Integer, Long> byNode, List<PlacedSet> placed) {
   }
 
   /**
-   * Reads {@link #encode}'s bytes.
+   * Decodes the output of {@link #encode}.
    *
-   * @throws IOException where they are something else
+   * @throws IOException if the bytes are malformed
    */
   public static LoadInfo decode(ByteBuffer body) throws IOException {
     byte[] bytes = new byte[body.remaining()];

@@ -10,16 +10,18 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** The load of the sets that a node leads, in the mean of the last few samples. */
+/** The moving average of the load of the replica sets that a node leads. */
 final class LoadWindow {
 
-  /** A minute of samples every ten seconds. */
+  /** The window size, which covers one minute at one sample every ten seconds. */
   static final int SAMPLES_MAX = 6;
 
-  /** Below a ten-thousandth of a core a set is idle, and not spoken of. */
+  /** The minimum reported load. A set that uses less than 0.01% of a core counts as idle. */
   static final long WORTH_TELLING = 100;
 
-  /** The busiest sets, so that what is told fits a small message. */
+  /**
+   * Only this many of the busiest sets are reported, so that the report fits in a small message.
+   */
   static final int SETS_MAX = 2_000;
 
   private record Sample(long elapsedNanos, Map<Integer, Long> nanosBySet) {}
@@ -32,9 +34,9 @@ final class LoadWindow {
   }
 
   /**
-   * Takes what the replicas have counted since the last sample.
+   * Collects the CPU time that the replicas have counted since the previous sample.
    *
-   * @return CPU microseconds a second by set, without those that are idle
+   * @return the load of each non-idle set, in CPU microseconds per second
    */
   Map<Integer, Long> sample(
       MetadataImage image, Collection<? extends Replica> replicas, long nowNanos) {

@@ -6,23 +6,23 @@ import java.util.Set;
 import org.apache.kafka.common.Uuid;
 
 /**
- * Which node, and which life of its process, a member of the Akka cluster is. A member says so by
- * its roles, so every other member knows it without asking.
+ * The node ID and incarnation of an Akka cluster member. Both are encoded in the member's roles, so
+ * that other members know them without a request.
  *
- * @param nodeId of the metadata group
- * @param incarnation as the process registers with the metadata group
+ * @param nodeId the node ID in the cluster metadata
+ * @param incarnation the incarnation with which the process registers
  */
 public record MemberIdentity(int nodeId, Uuid incarnation) {
 
   private static final String NODE_ROLE = "node-";
   private static final String INCARNATION_ROLE = "incarnation-";
 
-  /** For {@code akka.cluster.roles}. */
+  /** Returns the value for {@code akka.cluster.roles}. */
   public List<String> roles() {
     return List.of(NODE_ROLE + nodeId, INCARNATION_ROLE + incarnation);
   }
 
-  /** What a member's roles say; empty where they are not those of a node of Milena. */
+  /** Parses a member's roles, or returns empty if they are not those of a Milena node. */
   public static Optional<MemberIdentity> of(Set<String> roles) {
     Optional<String> nodeId = suffix(roles, NODE_ROLE);
     Optional<String> incarnation = suffix(roles, INCARNATION_ROLE);

@@ -21,7 +21,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** This node's member of the metadata group, as the node's other parts use it. */
+/** The handle through which a node's components use its metadata quorum member. */
 public final class MetadataMember {
 
   private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(1);
@@ -29,7 +29,10 @@ public final class MetadataMember {
   private static final Duration TRANSFER_CHECK_INTERVAL = Duration.ofMillis(20);
   private static final int TRANSFER_CHECKS_MAX = 75;
 
-  /** Raft gives a transfer up after an election timeout. */
+  /**
+   * The number of checks after which a transfer is retried, because Raft abandons it after an
+   * election timeout.
+   */
   private static final int TRANSFER_REPEAT_CHECKS = 25;
 
   private final ActorSystem<?> system;
@@ -52,10 +55,11 @@ public final class MetadataMember {
   }
 
   /**
-   * Starts it.
+   * Starts the member.
    *
-   * @param known where the other nodes were when this one was last running, or as those to join say
-   * @param commandTimeout how long a command may take
+   * @param known the addresses of the other nodes, from this node's previous run or from the nodes
+   *     that it is joining
+   * @param commandTimeout the maximum time to wait for a command's outcome
    */
   public static MetadataMember start(
       ActorSystem<?> system,
@@ -81,48 +85,57 @@ public final class MetadataMember {
     return "metadata-" + nodeId;
   }
 
-  /** Where the other nodes find a node's actor: nothing else at that address answers to it. */
+  /**
+   * Returns the remote path of a node's member. The path includes the node ID, so a different node
+   * at the same address does not match it.
+   */
   static String path(ActorSystem<?> system, int nodeId, ClusterAddress address) {
     return "akka://%s@%s:%d/system/%s"
         .formatted(system.name(), AkkaHost.of(address.host()), address.port(), name(nodeId));
   }
 
-  /** The image, and the way to change it. */
+  /** Returns the service for reading and changing the metadata. */
   public MetadataService service() {
     return service;
   }
 
-  /** Where another node is, as far as this one knows. */
+  /** Returns the last known address of another node. */
   public Optional<ClusterAddress> address(int nodeId) {
     return Optional.ofNullable(peers.address(nodeId));
   }
 
-  /** Another node is there now, until it is registered anew. */
+  /** Records a new address for another node, which applies until that node registers again. */
   public void found(int nodeId, ClusterAddress address) {
     peers.found(nodeId, address);
   }
 
-  /** Whether this node had no contact with the metadata leader for longer than this. */
+  /**
+   * Returns whether this node has had no contact with the quorum leader for longer than the given
+   * time.
+   */
   public boolean isCutOffFor(Duration time) {
     return contact.isLostFor(time);
   }
 
-  /** After how much more time without contact it {@link #isCutOffFor}; negative where it is. */
+  /**
+   * Returns the time left until {@link #isCutOffFor} becomes true, or a negative duration if it
+   * already is.
+   */
   public Duration timeUntilCutOffFor(Duration time) {
     return contact.timeUntilLostFor(time);
   }
 
-  /** A node's process, which was registered with this epoch, has ended. */
+  /** Reports that the process registered with this node epoch has exited. */
   public void gone(int goneNodeId, long nodeEpoch) {
     group.tell(new MetadataGroup.PeerGone(goneNodeId, nodeEpoch));
   }
 
-  /** How the group looks from here. */
+  /** Returns this member's view of the quorum. */
   public CompletionStage<RaftStatus> status() {
     return AskPattern.ask(group, MetadataGroup.GetStatus::new, STATUS_TIMEOUT, system.scheduler());
   }
 
-  /** How the group looks from its leader, or from here where none is known. */
+  /** Returns the leader's view of the quorum, or this member's if no leader is known. */
   public CompletionStage<MetadataGroup.LeaderStatus> leaderStatus() {
     return AskPattern.<MetadataGroup.Command, MetadataGroup.LeaderStatus>ask(
         group,
@@ -132,9 +145,10 @@ public final class MetadataMember {
   }
 
   /**
-   * Gives the metadata leadership to another voter, if this node has it and there is one.
+   * Transfers the quorum leadership to another voter, if this node is the leader and another voter
+   * exists.
    *
-   * @return completes once another node leads, or that has been tried for a while
+   * @return a stage that completes when another node is the leader, or the attempt has timed out
    */
   public CompletionStage<Void> resign() {
     return status().thenCompose(status -> resign(status, TRANSFER_CHECKS_MAX));

@@ -11,31 +11,35 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Whether other nodes stay when this one stops. Neither those that are fenced do, nor those that
- * are stopping themselves, nor those whose process is gone, though the metadata group may not have
- * taken note: perhaps it cannot, as its majority went with them. One that this node only does not
- * hear of may well be there.
+ * Determines whether any other node will keep running when this one stops. Nodes that are fenced or
+ * shutting down do not count. Neither do nodes whose process has exited, even if the metadata
+ * quorum has not recorded that, since it may have lost its majority with them. A node that is
+ * merely unreachable may still be running, and does count.
  */
 public final class OtherNodes implements MetadataListener {
 
   private final int self;
   private final MetadataService metadata;
 
-  /** Node epochs of processes that have ended, by node. */
+  /** The node epochs of exited processes, by node ID. */
   private final Map<Integer, Long> gone = new ConcurrentHashMap<>();
 
   private final CompletableFuture<Void> noneStays = new CompletableFuture<>();
   private volatile boolean asked;
 
   /**
-   * @param metadata which this is to be subscribed to
+   * Creates the check.
+   *
+   * @param metadata the service to which the caller must subscribe this listener
    */
   public OtherNodes(int self, MetadataService metadata) {
     this.self = self;
     this.metadata = metadata;
   }
 
-  /** The process of a node has ended; a later registration of that node is another's. */
+  /**
+   * Records that a node's process has exited. Later registrations of that node are not affected.
+   */
   public void gone(int nodeId, long nodeEpoch) {
     gone.merge(nodeId, nodeEpoch, Math::max);
     look(metadata.image());
@@ -49,10 +53,10 @@ public final class OtherNodes implements MetadataListener {
   }
 
   /**
-   * For a node that is about to stop.
+   * Starts watching on behalf of a node that is about to stop.
    *
-   * @return completes as soon as no other node stays; the first time that it is so counts, as who
-   *     comes back later cannot take over either
+   * @return a stage that completes the first time that no other node is running; a node that
+   *     returns later could not take over anyway
    */
   public CompletionStage<Void> whenNoneStays() {
     asked = true;

@@ -21,17 +21,20 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@link Peers} over Akka remoting: each node's member is a system actor named after the node, at
- * the address that the node is registered with; before this node has an image, at the one it had
- * last. So nothing reaches another node that has come to that address since. What is large goes by
- * a connection of its own, so that heartbeats do not wait behind it.
+ * Implements {@link Peers} over Akka remoting. Each member is a system actor at its node's
+ * registered address, or at its last known address until this node has an image. The actor's name
+ * contains the node ID, so messages never reach a different node that has taken over the address.
+ * Large messages use a separate connection, so that they do not delay heartbeats.
  */
 public final class RemotePeers implements Peers {
 
-  /** From this size on a message goes the way of the large ones; the others' limit is 256 KiB. */
+  /**
+   * The size from which a message uses the large-message connection. The limit of the regular
+   * connection is 256 KiB.
+   */
   private static final int LARGE_BYTES = 64 * 1024;
 
-  /** A node's member at an address. */
+  /** The actor references of a node's member at one address. */
   private record Member(
       ClusterAddress address,
       ActorRef<MetadataGroup.Command> small,
@@ -43,8 +46,10 @@ public final class RemotePeers implements Peers {
   private final Map<Integer, Member> members = new ConcurrentHashMap<>();
 
   /**
-   * @param image this node's newest
-   * @param known where the nodes were before
+   * Creates the transport.
+   *
+   * @param image supplies this node's latest image
+   * @param known the last known addresses of the nodes
    */
   public RemotePeers(
       ActorSystem<?> system,
@@ -80,8 +85,8 @@ public final class RemotePeers implements Peers {
   }
 
   /**
-   * A node says that it is elsewhere than it was. That holds until it is registered anew, which
-   * gives it a later epoch than any.
+   * Records a new address that a node has announced. It applies until the node registers again,
+   * which gives it an epoch higher than any known now.
    */
   void found(int nodeId, ClusterAddress address) {
     long newest =
@@ -93,7 +98,7 @@ public final class RemotePeers implements Peers {
     known.put(nodeId, new ClusterInfo.Member(nodeId, newest, address));
   }
 
-  /** Where a node is, as far as known. */
+  /** Returns the last known address of a node, or null. */
   @Nullable ClusterAddress address(int nodeId) {
     NodeImage registered = image.get().nodes().get(nodeId);
     ClusterInfo.Member before = known.get(nodeId);
@@ -129,7 +134,7 @@ public final class RemotePeers implements Peers {
     return entries.stream().mapToLong(entry -> entry.payload().sizeBytes()).sum();
   }
 
-  /** All but those that name one thing. */
+  /** Treats every command as large, except those that refer to a single item. */
   private static boolean isLarge(MetadataCommand<?> command) {
     return !(command instanceof MetadataCommand.RegisterNode
         || command instanceof MetadataCommand.UnfenceNode

@@ -22,14 +22,15 @@ import scala.concurrent.Future;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
- * Where cluster sharding puts the entity of each replica set: translates {@link LeaderPlacement}
- * from node ids to Akka's shard regions. Asked by the coordinator, on the oldest member.
+ * The shard allocation strategy for replica set entities. It translates the node IDs that {@link
+ * LeaderPlacement} chooses to Akka shard regions. The shard coordinator calls it on the oldest
+ * cluster member.
  */
 final class ReplicaSetAllocation extends ShardCoordinator.AbstractShardAllocationStrategy {
 
   /**
-   * Sets that move at a time when nothing is broken. Each move is a change of leader that clients
-   * have to follow, and some 10 ms of the coordinator's time.
+   * The maximum number of sets that are rebalanced concurrently. Each move is a leader change that
+   * clients must follow, and takes about 10 ms of the coordinator's time.
    */
   static final int MOVES_MAX = 10;
 
@@ -40,9 +41,11 @@ final class ReplicaSetAllocation extends ShardCoordinator.AbstractShardAllocatio
   private final Clock clock;
 
   /**
-   * @param nowhere an actor that is no shard region: the coordinator drops a shard that is
-   *     allocated to it without a word, and asks again when a region does
-   * @param settings when leaders return to preferred replicas
+   * Creates the strategy.
+   *
+   * @param nowhere an actor that is not a shard region. The coordinator silently ignores an
+   *     allocation to it, and retries when a region requests the shard again.
+   * @param settings determines when leadership returns to preferred replicas
    */
   ReplicaSetAllocation(
       Cluster cluster,

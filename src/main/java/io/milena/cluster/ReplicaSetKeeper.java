@@ -31,34 +31,36 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 
 /**
- * Sees to it that every replica set in the image has a running {@link ReplicaSetLeader}. One a
- * node: it starts sharding there, starts the entities of the sets that {@link LeaderPlacement} puts
- * on its node, and tells those that run on its node when their set has changed.
+ * Ensures that every replica set in the image has a running {@link ReplicaSetLeader}. Each node has
+ * one of these actors. It starts cluster sharding, starts the entities of the sets that {@link
+ * LeaderPlacement} assigns to its node, and notifies the local entities when their sets change.
  *
- * <p>It looks at the whole image, tens of sets, when a set or a node has changed, and every {@link
- * #CHECK_INTERVAL} in case a start message was lost. Images that follow each other fast are one
- * look.
+ * <p>It scans all sets, of which there are typically tens, whenever a set or a node changes, and
+ * every {@link #CHECK_INTERVAL} in case a start message was lost. Changes in quick succession are
+ * handled in one scan.
  */
 final class ReplicaSetKeeper extends AbstractOnMessageBehavior<ReplicaSetKeeper.Command> {
 
-  /** Start messages are lost only while regions come and go. */
+  /**
+   * The interval of the periodic scan. Start messages are lost only while regions start or stop.
+   */
   static final Duration CHECK_INTERVAL = Duration.ofSeconds(10);
 
   /**
-   * How long a hand-over waits for entities that were asked to start: a region that ends with start
-   * messages it could not deliver would wait for them for good.
+   * How long a handover waits for entities that are still starting. A region that shuts down with
+   * undelivered start messages would wait for them forever.
    */
   static final Duration STARTING_TIMEOUT = Duration.ofSeconds(1);
 
   sealed interface Command {}
 
-  /** An entity runs on this node. */
+  /** Reports that an entity has started on this node. */
   record EntityStarted(int setId, ActorRef<ReplicaSetLeader.Command> entity) implements Command {}
 
-  /** Hand every entity over to other nodes, where there are some, and end; then replies. */
+  /** Hands all entities over to other nodes, if there are any, then replies and stops. */
   record HandOver(ActorRef<HandedOver> replyTo) implements Command {}
 
-  /** No entity is left on this node, and none will come. */
+  /** The reply that no entity is left on this node and none will start. */
   enum HandedOver {
     INSTANCE
   }
@@ -69,12 +71,12 @@ final class ReplicaSetKeeper extends AbstractOnMessageBehavior<ReplicaSetKeeper.
   private enum Internal implements Command {
     LOOK,
     CHECK,
-    /** Entities that are starting had their time. */
+    /** The wait for starting entities has timed out. */
     STARTING_TIMED_OUT,
     REGION_ENDED
   }
 
-  /** A set's entity on this node, and the set as the entity was last told of it. */
+  /** A local entity, and the state of its set when the entity was last notified. */
   private record Running(ActorRef<ReplicaSetLeader.Command> entity, ReplicaSetImage set) {}
 
   private final int nodeId;
@@ -83,10 +85,10 @@ final class ReplicaSetKeeper extends AbstractOnMessageBehavior<ReplicaSetKeeper.
   private final ActorRef<ShardingEnvelope<ReplicaSetLeader.Command>> region;
   private final Map<Integer, Running> running = new HashMap<>();
 
-  /** Sets whose entity was asked to start since the last check. */
+  /** The sets whose entity has been sent a start message since the last periodic scan. */
   private final Set<Integer> asked = new HashSet<>();
 
-  /** At most one look waits in the mailbox. */
+  /** Ensures that at most one scan request is in the mailbox. */
   private final AtomicBoolean lookWaits = new AtomicBoolean();
 
   private final List<ActorRef<HandedOver>> waitForHandOver = new ArrayList<>();
@@ -206,7 +208,7 @@ final class ReplicaSetKeeper extends AbstractOnMessageBehavior<ReplicaSetKeeper.
     if (set != null) {
       running.put(started.setId(), new Running(started.entity(), set));
     }
-    // The image may have changed since the entity looked at it.
+    // The image may have changed since the entity read it.
     started.entity().tell(ReplicaSetLeader.Internal.REVIEW);
     endRegionOnceStarted();
     return this;
@@ -244,7 +246,7 @@ final class ReplicaSetKeeper extends AbstractOnMessageBehavior<ReplicaSetKeeper.
     return Behaviors.stopped();
   }
 
-  /** A set's id is the id of its entity and of its shard. */
+  /** Uses a set's ID as both its entity ID and its shard ID. */
   private static final class OneShardASet
       extends ShardingMessageExtractor<
           ShardingEnvelope<ReplicaSetLeader.Command>, ReplicaSetLeader.Command> {

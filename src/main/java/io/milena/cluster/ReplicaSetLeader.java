@@ -23,44 +23,49 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The one owner in the cluster of a replica set's leadership: a sharded entity whose id is the
- * set's, started where {@link LeaderPlacement} wants the set led. It claims leadership for its node
- * when it starts and resigns it when sharding hands it over, so that leaders move with it while
- * nothing is broken. After an emergency it finds its claim granted.
+ * The sharded entity that owns the leadership of one replica set. Its entity ID is the set's ID,
+ * and it starts on the node that {@link LeaderPlacement} chooses. It claims leadership for its node
+ * when it starts and resigns when sharding hands it over, so that planned leader changes follow the
+ * entity. After a failover, its node already is the leader by the time it claims.
  *
- * <p>No record waits for it: replicas act on the image, where the grant is a fact. {@link
- * ReplicaSetKeeper} starts it, and tells it when the set has changed.
+ * <p>The entity is not on the data path, because replicas read their leader from the metadata
+ * image. {@link ReplicaSetKeeper} starts it and notifies it when its set changes.
  */
 public final class ReplicaSetLeader extends AbstractOnMessageBehavior<ReplicaSetLeader.Command> {
 
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaSetLeader.class);
 
-  /** The entity type; its entities' ids are set ids in decimal. */
+  /** The entity type. Entity IDs are set IDs in decimal. */
   public static final EntityTypeKey<Command> TYPE_KEY =
       EntityTypeKey.create(Command.class, "replica-set");
 
-  /** After a claim that was refused or not decided. Between claims the image may change. */
+  /**
+   * The delay before a rejected or undecided claim is retried, during which the image may change.
+   */
   static final Duration CLAIM_RETRY_INTERVAL = Duration.ofSeconds(2);
 
-  /** How long a hand-over waits for the metadata group; then the entity's next place claims. */
+  /**
+   * How long a handover waits for the metadata quorum. After that, the entity claims leadership on
+   * its next node.
+   */
   static final Duration RESIGN_TIMEOUT = Duration.ofSeconds(3);
 
-  /** What the entity is told. */
+  /** A message to the entity. */
   public sealed interface Command {}
 
-  /** Be there: does nothing to an entity that runs. */
+  /** Starts the entity. It has no effect on an entity that is already running. */
   public record Start() implements Command, ClusterMessage {}
 
-  /** How it stands with the set. */
+  /** Requests the entity's status. */
   public record GetStatus(ActorRef<Status> replyTo) implements Command, ClusterMessage {}
 
   enum Internal implements Command {
-    /** The set has changed in the image, or is gone. */
+    /** The set has changed or has been removed from the image. */
     REVIEW,
     CLAIM_AGAIN,
-    /** Sharding's stop message: hand over and end. */
+    /** The stop message of cluster sharding: resign, then stop. */
     STOP,
-    /** The resignation was decided, or it took too long. */
+    /** The resignation was decided or timed out. */
     RESIGN_ENDED
   }
 
@@ -68,30 +73,36 @@ public final class ReplicaSetLeader extends AbstractOnMessageBehavior<ReplicaSet
 
   private record ClaimFailed(Throwable failure) implements Command {}
 
-  /** What the entity is about. */
+  /** The state of the entity. */
   public enum Phase {
-    /** It has not been granted leadership yet. */
+    /** Its claim has not yet been granted. */
     CLAIMING,
-    /** Its node leads. */
+    /** Its node is the leader. */
     LEADING,
-    /** Another node was granted the set since; sharding will follow, or bring it back. */
+    /**
+     * Another node has since been elected. Sharding will move the entity there, or leadership will
+     * return.
+     */
     STANDING_BY,
-    /** It ends once another replica leads. */
+    /** It is transferring leadership to another replica, and stops afterwards. */
     RESIGNING
   }
 
   /**
-   * @param nodeId where the entity runs
-   * @param leaderEpoch of the set in the node's image, -1 if the set is gone
+   * The status of an entity.
+   *
+   * @param nodeId the node on which the entity runs
+   * @param leaderEpoch the set's leader epoch in that node's image, or -1 if the set no longer
+   *     exists
    */
   public record Status(int setId, int nodeId, Phase phase, int leaderEpoch)
       implements ClusterMessage {}
 
   /**
-   * What the entities of a node share.
+   * The dependencies that all entities on a node share.
    *
-   * @param nodeEpoch of the node's registration
-   * @param keeper hears of each entity that starts
+   * @param nodeEpoch supplies the epoch of the node's registration
+   * @param keeper is notified of each entity that starts
    */
   record Environment(
       int nodeId,
@@ -149,7 +160,7 @@ public final class ReplicaSetLeader extends AbstractOnMessageBehavior<ReplicaSet
     return this;
   }
 
-  /** Acts on the newest image. */
+  /** Reconciles the entity with the latest image. */
   private void review() {
     @Nullable ReplicaSetImage set = set();
     if (set == null) {
@@ -184,10 +195,11 @@ public final class ReplicaSetLeader extends AbstractOnMessageBehavior<ReplicaSet
     if (phase == Phase.CLAIMING) {
       if (reply.error() == Errors.NONE) {
         phase = Phase.LEADING;
-        LOG.debug("Replica set {} has its owner on node {}", setId, node.nodeId());
+        LOG.debug("Replica set {} was claimed by node {}", setId, node.nodeId());
         review();
       } else {
-        LOG.debug("Claim of replica set {} was refused: {}", setId, reply.message());
+        LOG.debug(
+            "The leadership claim for replica set {} was rejected: {}", setId, reply.message());
         claimLater();
       }
     }
@@ -197,7 +209,10 @@ public final class ReplicaSetLeader extends AbstractOnMessageBehavior<ReplicaSet
   private Behavior<Command> onClaimFailed(Throwable failure) {
     claimIsUnderWay = false;
     if (phase == Phase.CLAIMING) {
-      LOG.info("Claim of replica set {} is not decided yet: {}", setId, failure.getMessage());
+      LOG.info(
+          "The leadership claim for replica set {} is not decided yet: {}",
+          setId,
+          failure.getMessage());
       claimLater();
     }
     return this;

@@ -10,7 +10,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 import java.util.function.LongSupplier;
 
-/** The replica-set leaders that run on a node: cluster sharding, as the node sees it. */
+/** The node's handle for the sharded {@link ReplicaSetLeader} entities that run on it. */
 public final class ReplicaSetLeaders {
 
   private final ActorSystem<?> system;
@@ -22,11 +22,12 @@ public final class ReplicaSetLeaders {
   }
 
   /**
-   * Begins to run them, and returns at once: nothing that clients see waits for them. The node must
-   * be registered.
+   * Starts cluster sharding and returns immediately, because serving clients does not depend on it.
+   * The node must be registered.
    *
-   * @param nodeEpoch of the node's registration
-   * @param balance when leaders return to preferred replicas; the oldest node's counts
+   * @param nodeEpoch supplies the epoch of the node's registration
+   * @param balance determines when leadership returns to preferred replicas; only the oldest node's
+   *     settings take effect
    */
   public static ReplicaSetLeaders start(
       ActorSystem<?> system,
@@ -43,9 +44,11 @@ public final class ReplicaSetLeaders {
   }
 
   /**
-   * Hands every set over to other nodes, where others are in sync, and starts none from now on.
+   * Hands over every set that has an in-sync replica on another node, and stops starting new
+   * entities.
    *
-   * @param timeout after which the stage fails; what was not handed over is an emergency then
+   * @param timeout the time after which the stage fails; the remaining sets then go through
+   *     failover
    */
   public CompletionStage<?> handOver(Duration timeout) {
     return AskPattern.ask(keeper, ReplicaSetKeeper.HandOver::new, timeout, system.scheduler());

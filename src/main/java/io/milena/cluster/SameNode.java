@@ -11,23 +11,29 @@ import java.time.Duration;
 import java.util.concurrent.CompletionException;
 
 /**
- * Whether another process runs as the node that this one is about to be: then this data directory
- * is a copy of that one's. Only a process that answers counts, so that a node that crashed, moved
- * or hangs can be replaced.
+ * Detects whether another process is already running as this node, which means that this data
+ * directory is a copy of that process's. Only a process that responds counts, so that a node that
+ * has crashed, moved or hung can be replaced.
  */
 public final class SameNode {
 
-  /** A node that has moved may have left an address where nothing even refuses. */
+  /**
+   * The connect timeout. The old address of a node that has moved may drop connection attempts
+   * silently.
+   */
   private static final int CONNECT_TIMEOUT_MS = 300;
 
-  /** Spent only where something listens; the first message between two systems takes longest. */
+  /**
+   * The response timeout, which applies only if something is listening. The first message between
+   * two actor systems is the slowest.
+   */
   private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(3);
 
   private SameNode() {}
 
   /**
-   * Whether anything listens at an address. To be asked before this node listens itself, which may
-   * be at another name of the same address.
+   * Returns whether anything is listening on an address. Call this before this node binds its own
+   * port, because the address may be an alias of its own.
    */
   public static boolean isInUse(ClusterAddress address) {
     try (Socket socket = new Socket()) {
@@ -39,10 +45,10 @@ public final class SameNode {
   }
 
   /**
-   * Asks whoever listens at an address. Blocks the caller, for 3 s where no answer comes.
+   * Probes the process that listens on an address. This blocks for up to 3 seconds.
    *
-   * @param system of this node, which need not be in the cluster
-   * @return whether that is a process of this node and cluster
+   * @param system this node's actor system, which need not have joined the cluster
+   * @return whether that process has the same node ID and belongs to the same cluster
    */
   public static boolean runsAt(ClusterAddress address, int nodeId, ActorSystem<?> system) {
     try {

@@ -9,9 +9,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Whether enough others are in sync with what is on this node when it stops. Who restarts one node
- * after the other stops the next as soon as one is up, and that one may not be in sync yet: did
- * this node go at once, producers would be refused until it is.
+ * Checks whether enough other replicas are in sync for this node to stop. In a rolling restart, the
+ * next node is often stopped as soon as the previous one is up, before that one has caught up.
+ * Stopping immediately would shrink the ISR below {@code min.insync.replicas}, and produce requests
+ * would be rejected until it recovers.
  */
 public final class StandIns implements MetadataListener {
 
@@ -21,7 +22,9 @@ public final class StandIns implements MetadataListener {
   private volatile boolean asked;
 
   /**
-   * @param metadata which this is to be subscribed to
+   * Creates the check.
+   *
+   * @param metadata the service to which the caller must subscribe this listener
    */
   public StandIns(int self, MetadataService metadata) {
     this.self = self;
@@ -34,10 +37,10 @@ public final class StandIns implements MetadataListener {
   }
 
   /**
-   * For a node that is about to stop.
+   * Starts watching on behalf of a node that is about to stop.
    *
-   * @return completes as soon as nobody misses this node, or no other could take its place: the
-   *     first time that it is so counts
+   * @return a stage that completes the first time that every ISR either is sufficient without this
+   *     node, or has no other replica that could join it
    */
   public CompletionStage<Void> whenReady() {
     asked = true;

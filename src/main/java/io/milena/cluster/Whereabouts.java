@@ -11,20 +11,20 @@ import java.nio.ByteBuffer;
 import org.apache.kafka.common.Uuid;
 
 /**
- * Who a node is and where: what the nodes of a cluster tell each other while one of them starts, as
- * any of them may be elsewhere than it was.
+ * The identity and current address of a node. Nodes exchange these while one of them starts,
+ * because any of them may have moved.
  *
- * @param clusterId of its cluster
- * @param address where the other nodes reach it now
+ * @param clusterId the ID of the node's cluster
+ * @param address the address at which other nodes can now reach it
  */
 public record Whereabouts(Uuid clusterId, int nodeId, ClusterAddress address) {
 
-  /** Of WHEREABOUTS. */
+  /** The version of the WHEREABOUTS API. */
   public static final short VERSION = 0;
 
   /**
-   * As request and answer of WHEREABOUTS, version 0: cluster id (2 x int64), node id (int32), host
-   * (UTF), port (int32).
+   * Encodes the WHEREABOUTS request or response, version 0: cluster ID (2 x int64), node ID
+   * (int32), host (UTF), port (int32).
    */
   public byte[] encode() {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
@@ -41,9 +41,9 @@ public record Whereabouts(Uuid clusterId, int nodeId, ClusterAddress address) {
   }
 
   /**
-   * Reads {@link #encode}'s bytes.
+   * Decodes the output of {@link #encode}.
    *
-   * @throws IOException where they are something else
+   * @throws IOException if the bytes are malformed
    */
   public static Whereabouts decode(ByteBuffer body) throws IOException {
     byte[] bytes = new byte[body.remaining()];

@@ -11,15 +11,16 @@ import java.util.OptionalInt;
 import java.util.Set;
 import org.apache.kafka.common.protocol.Errors;
 
-/** The rules of replica assignments, with Kafka's messages for those given by hand. */
+/** Validates replica assignments. Errors in manual assignments use Kafka's messages. */
 final class Assignments {
 
   private Assignments() {}
 
   /**
-   * The lists of a new topic by partition index.
+   * Validates the manual assignment of a new topic and returns its replica lists in partition
+   * order.
    *
-   * @throws Refusal if partitions are missing, or a list is not allowed
+   * @throws Refusal if a partition is missing or a replica list is invalid
    */
   static List<List<Integer>> ofNewTopic(
       MetadataImage image, Map<Integer, List<Integer>> assignments) {
@@ -40,9 +41,11 @@ final class Assignments {
   }
 
   /**
-   * @param lists the replicas of partitions {@code firstPartition} and following
-   * @param replicationFactor what each must have
-   * @throws Refusal if a list is not allowed
+   * Validates the manual assignment of consecutive partitions.
+   *
+   * @param lists the replica lists, starting with that of {@code firstPartition}
+   * @param replicationFactor the required size of each list
+   * @throws Refusal if a replica list is invalid
    */
   static void check(
       MetadataImage image, List<List<Integer>> lists, int firstPartition, int replicationFactor) {
@@ -71,7 +74,9 @@ final class Assignments {
   }
 
   /**
-   * @throws Refusal if the list is empty, or names a node twice or one that is not registered
+   * Validates the node IDs of a replica list.
+   *
+   * @throws Refusal if the list is empty or contains a duplicate or unregistered node
    */
   static void checkNodes(MetadataImage image, List<Integer> replicas) {
     if (replicas.isEmpty()) {
@@ -113,10 +118,10 @@ final class Assignments {
   }
 
   /**
-   * Counts new replicas, however their nodes were chosen.
+   * Reserves capacity for new replicas, whether they were assigned manually or automatically.
    *
    * @param lists the replicas of each partition
-   * @throws Refusal if a node's heap has no room for its part of them
+   * @throws Refusal if a node's heap is too small for its new replicas
    */
   static void requireRoom(ReplicaRoom room, List<List<Integer>> lists) {
     OptionalInt full = room.findFull(lists);

@@ -10,16 +10,20 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * {@code min.insync.replicas} of topics without their own: one for the whole cluster, and a fact in
- * the image. Replicas remain eligible to lead because nothing is committed below the minimum
- * (KIP-966). Did each node go by its own file, a leader with a smaller one would commit records
- * that an eligible replica lacks.
+ * Maintains the cluster-wide default of {@code min.insync.replicas} in the metadata image.
+ *
+ * <p>Eligible leader replicas (KIP-966) are safe only because nothing is committed while the ISR is
+ * below the minimum. If each node used the value in its own configuration file, a leader with a
+ * smaller value could commit records that an eligible replica lacks.
  */
 public final class ClusterMinimum {
 
   private ClusterMinimum() {}
 
-  /** Writes down what the file of the deciding node says, where nothing is written down yet. */
+  /**
+   * Stores the value from the quorum leader's configuration file as the cluster default, unless a
+   * default is already stored. Per-node overrides are removed at the same time.
+   */
   static void settle(Draft draft, DecisionContext context) {
     if (draft.image().overrides(EffectiveConfigs.nodeDefault()).get(MIN_IN_SYNC_REPLICAS_CONFIG)
         != null) {
@@ -41,7 +45,10 @@ public final class ClusterMinimum {
         });
   }
 
-  /** Overrides of a resource that are to be, with the minimum where it belongs. */
+  /**
+   * Rejects a per-node value in the proposed overrides of a resource, and restores the cluster
+   * default from the configuration file if the proposal removes it.
+   */
   static void check(
       ConfigResource resource, Map<String, String> overrides, DecisionContext context) {
     if (resource.equals(EffectiveConfigs.nodeDefault())) {

@@ -8,9 +8,10 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * {@code default.replication.factor}: the nodes that began a cluster say it in their files, one
- * that joins them later does not, and any of them may decide on new topics. So it is written down
- * in the image as the default of all nodes, where it can be changed.
+ * Maintains the cluster-wide {@code default.replication.factor}. The nodes that bootstrapped the
+ * cluster have it in their configuration files, but nodes that join later may not, and any node can
+ * become the quorum leader that creates topics. The value is therefore stored in the image as the
+ * default for all nodes, where it can be changed.
  */
 final class ClusterReplicationFactor {
 
@@ -20,7 +21,10 @@ final class ClusterReplicationFactor {
 
   private ClusterReplicationFactor() {}
 
-  /** Writes down what the file of the deciding node says, where nothing is written down yet. */
+  /**
+   * Stores the value from the quorum leader's configuration file as the cluster default, unless it
+   * is 1 or a default is already stored.
+   */
   static void settle(Draft draft, DecisionContext context) {
     String value = context.nodeConfig().getOrDefault(CONFIG, OF_A_FILE_THAT_IS_SILENT).trim();
     if (!value.equals(OF_A_FILE_THAT_IS_SILENT)
@@ -31,7 +35,10 @@ final class ClusterReplicationFactor {
     }
   }
 
-  /** Overrides of a resource that are to be: it may be changed there, but neither go nor differ. */
+  /**
+   * Checks the proposed overrides of a resource. The cluster default can be changed, but a per-node
+   * value is rejected and a removal is undone.
+   */
   static void check(
       ConfigResource resource, Map<String, String> before, Map<String, String> after) {
     if (resource.type() != ConfigResource.Type.BROKER) {

@@ -30,7 +30,9 @@ import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** The rules of overrides: of topics, of one node or all, and of consumer groups. */
+/**
+ * Validates and applies changes to the dynamic configuration of topics, nodes and consumer groups.
+ */
 final class ConfigRules {
 
   private ConfigRules() {}
@@ -97,8 +99,9 @@ final class ConfigRules {
   }
 
   /**
-   * What a node had on disk when its machine crashed is judged by the settings at its return: until
-   * then they must not promise more than held before.
+   * Rejects a stronger durability setting while an affected eligible replica is on a fenced node.
+   * When a node returns after a machine crash, the settings at that time determine which of its
+   * records count as flushed, so they must not promise more than they did before the crash.
    */
   private static void checkDurability(MetadataImage before, MetadataImage after) {
     for (NodeImage node : new TreeMap<>(before.nodes()).values()) {
@@ -115,13 +118,15 @@ final class ConfigRules {
             Errors.INVALID_CONFIG,
             "Node "
                 + node.id()
-                + " is down and may have the newest records in memory only: change the durability"
-                + " once it is back, or unregister it.");
+                + " is down and may not have flushed its latest records. Change the durability"
+                + " after the node is back, or unregister the node.");
       }
     }
   }
 
-  /** Without their schemas, records of other topics cannot be read any more. */
+  /**
+   * Keeps the schema topic compacted. Records in other topics are unreadable without their schemas.
+   */
   private static void checkSchemasAreKept(
       ConfigResource resource, Map<String, String> before, Map<String, String> after) {
     String policy = TopicConfig.CLEANUP_POLICY_CONFIG;
@@ -130,7 +135,7 @@ final class ConfigRules {
         && !TopicConfig.CLEANUP_POLICY_COMPACT.equals(after.get(policy))) {
       throw new Refusal(
           Errors.INVALID_CONFIG,
-          "Topic %s would lose the registry's schemas: leave its %s at compact."
+          "Topic %s stores the schema registry's schemas, so its %s must remain compact."
               .formatted(resource.name(), policy));
     }
   }
@@ -223,7 +228,10 @@ final class ConfigRules {
                 "Null value not supported for " + change.operation() + " of " + change.name()));
   }
 
-  /** What APPEND and SUBTRACT start from: the override, or the value that holds without one. */
+  /**
+   * Returns the list that APPEND or SUBTRACT modifies: the override if there is one, otherwise the
+   * effective value.
+   */
   private static List<String> currentList(
       MetadataImage image,
       ConfigResource resource,
@@ -274,10 +282,12 @@ final class ConfigRules {
             ConfigDefinitions.validateGroup(
                 overrides, EffectiveConfigs.effectiveNodeConfig(image, context.nodeConfig()));
         case BROKER_LOGGER, CLIENT_METRICS, UNKNOWN ->
-            throw new IllegalStateException("checked before: " + resource);
+            throw new IllegalStateException(
+                "Resource type should have been rejected earlier: " + resource);
       }
     } catch (ConfigException e) {
-      // Kafka says it differently for nodes, and keeps to that (KAFKA-13609).
+      // Kafka uses a different error code for broker resources, and has decided to keep it
+      // (KAFKA-13609).
       Errors error =
           resource.type() == ConfigResource.Type.BROKER
               ? Errors.INVALID_REQUEST

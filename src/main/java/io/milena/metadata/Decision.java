@@ -6,12 +6,11 @@ import io.milena.metadata.image.MetadataRecord;
 import java.util.List;
 
 /**
- * What the leader decided about a command.
+ * The quorum leader's decision on a command.
  *
- * @param records to append as one entry of the log: all are applied or none; empty when nothing
- *     changes
- * @param reply for the asker, once the records are committed
- * @param image the image with the records applied: what the next command is decided against
+ * @param records the records to append as one atomic log entry; empty if nothing changes
+ * @param reply the reply to send after the records are committed
+ * @param image the image with the records applied, against which the next command is decided
  */
 public record Decision<R extends MetadataReply>(
     List<MetadataRecord> records, R reply, MetadataImage image) {

@@ -6,20 +6,20 @@ import java.util.function.Supplier;
 import org.apache.kafka.common.Uuid;
 
 /**
- * What a decision may depend on besides the image and the command.
+ * The inputs to a decision other than the image and the command.
  *
- * @param nodeConfig the deciding node's configuration file, under Kafka's names: for {@code
- *     num.partitions} and the like
- * @param topicIds gives random ids for new topics
- * @param loadBySet the load of each replica set as it is known just now, in CPU microseconds a
- *     second, see {@link LoadBalance}; for where new partitions go
+ * @param nodeConfig the static configuration of the deciding node, keyed by Kafka's names such as
+ *     {@code num.partitions}
+ * @param topicIds supplies random IDs for new topics
+ * @param loadBySet supplies the current load of each replica set in CPU microseconds per second
+ *     (see {@link LoadBalance}), which is used to place new partitions
  */
 public record DecisionContext(
     Map<String, String> nodeConfig,
     Supplier<Uuid> topicIds,
     Supplier<Map<Integer, Long>> loadBySet) {
 
-  /** Where no load is known. */
+  /** Creates a context without load information. */
   public DecisionContext(Map<String, String> nodeConfig, Supplier<Uuid> topicIds) {
     this(nodeConfig, topicIds, Map::of);
   }

@@ -16,10 +16,11 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How partitions leave a replica set for one of their own, and come back. A set is detached while
- * its partitions are reassigned, cannot be used on a node where others of their set can, or have
- * lost records in an unclean election that others of their set did not have. Partitions that do the
- * same at the same time share one.
+ * Moves partitions from a shared replica set to a detached one, and merges them back later.
+ *
+ * <p>Partitions are detached while they are being reassigned, while they are offline on a node that
+ * can still serve the rest of their set, or after an unclean election that did not apply to the
+ * rest of their set. Partitions that are detached together for the same reason share one set.
  */
 final class DetachedSets {
 
@@ -37,8 +38,8 @@ final class DetachedSets {
   }
 
   /**
-   * Moves partitions of one set to a new one. The old set is removed if it was detached itself and
-   * nothing is left in it.
+   * Moves partitions of one set to a new detached set. The old set is removed if it was also
+   * detached and is now empty.
    *
    * @return the new set
    */
@@ -65,7 +66,10 @@ final class DetachedSets {
     return detached;
   }
 
-  /** Ends reassignments that are done, and brings partitions back to the set of their replicas. */
+  /**
+   * Completes finished reassignments and merges detached partitions back into the shared set that
+   * has the same replicas.
+   */
   static void review(Draft draft, Map<String, String> nodeConfig) {
     TreeMap<Integer, ReplicaSetImage> sets = new TreeMap<>(draft.image().replicaSets());
     boolean changed = false;
@@ -90,7 +94,10 @@ final class DetachedSets {
     }
   }
 
-  /** Whether it could. */
+  /**
+   * Tries to merge a detached set into the shared set with the same replicas, or to make it that
+   * shared set. Returns whether it succeeded.
+   */
   private static boolean bringBack(Draft draft, ReplicaSetImage detached) {
     if (!detached.offline().isEmpty()) {
       return false;
@@ -100,7 +107,7 @@ final class DetachedSets {
       ReplicaSetImage merged = Leadership.merged(home, detached).orElse(null);
       if (merged == null) {
         if (home.isPlaced() && home.leader() != detached.leader()) {
-          // One that was placed by load could be led elsewhere than the other for good.
+          // Clear the load-based placement, or the two sets might never have the same leader.
           draft.add(
               new MetadataRecord.ReplicaSetChanged(
                   Leadership.withPlacedLeader(home, ReplicaSetImage.NO_LEADER)));
@@ -131,9 +138,9 @@ final class DetachedSets {
   }
 
   /**
-   * A partition by its name.
+   * Looks up a partition.
    *
-   * @throws Refusal with Kafka's message if there is none
+   * @throws Refusal with Kafka's message if the partition does not exist
    */
   static PartitionImage existing(MetadataImage image, TopicPartition partition) {
     TopicImage topic = image.topic(partition.topic());

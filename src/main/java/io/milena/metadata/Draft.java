@@ -9,8 +9,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The records of a decision in the making, and the image with them applied, so that the items of
- * one command see each other.
+ * A decision in progress: the records added so far, and the image with those records applied. Each
+ * item of a command therefore sees the effects of the earlier items.
  */
 final class Draft {
 
@@ -22,7 +22,7 @@ final class Draft {
     this.image = image;
   }
 
-  /** Goes on from what was decided. */
+  /** Creates a draft that extends an existing decision. */
   Draft(Decision<?> decision) {
     this.image = decision.image();
     this.records.addAll(decision.records());
@@ -37,7 +37,7 @@ final class Draft {
     image = MetadataReplay.replay(image, record);
   }
 
-  /** The sets of the image, indexed once for the whole command. */
+  /** Returns an index of the replica sets, which is built once per command. */
   ReplicaSets replicaSets() {
     if (replicaSets == null) {
       replicaSets = new ReplicaSets(this);

@@ -22,9 +22,9 @@ import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * The rules of elections that somebody asks for (KIP-460), and of those that a topic asks for by
- * {@code unclean.leader.election.enable}. An unclean election loses records for the partitions it
- * is meant for only: where their set has others, it happens in a set of their own.
+ * Handles requested leader elections (KIP-460) and the automatic elections that {@code
+ * unclean.leader.election.enable} allows. An unclean election may lose records only in the
+ * partitions that it targets, so those are detached first if their replica set contains others.
  */
 final class ElectionRules {
 
@@ -75,7 +75,8 @@ final class ElectionRules {
     int preferred = set.replicas().getFirst();
     if (set.leader() == preferred) {
       if (set.isPlaced()) {
-        // It is led elsewhere before long, or again: whoever asks does not want that.
+        // Clear the load-based placement, which would soon move leadership off the preferred
+        // replica.
         draft.add(
             new MetadataRecord.ReplicaSetChanged(
                 Leadership.withPlacedLeader(set, ReplicaSetImage.NO_LEADER)));
@@ -87,15 +88,15 @@ final class ElectionRules {
           Errors.PREFERRED_LEADER_NOT_AVAILABLE,
           "The preferred leader, node "
               + preferred
-              + ", cannot lead: in sync are "
+              + ", cannot be elected: the ISR is "
               + set.isr()
-              + (draft.image().canLead(preferred) ? "." : ", and it is not live."));
+              + (draft.image().canLead(preferred) ? "." : ", and the node is not live."));
     }
     draft.add(new MetadataRecord.ReplicaSetChanged(Leadership.grantPreferred(set)));
     return Result.ELECTED;
   }
 
-  /** Elects for all partitions of a set that are asked for at once. */
+  /** Runs one unclean election per replica set for the requested partitions. */
   private static void uncleanly(
       Draft draft, List<TopicPartition> partitions, Map<Integer, Result> bySet) {
     MetadataImage image = draft.image();
@@ -127,14 +128,14 @@ final class ElectionRules {
             setId,
             new Result(
                 Errors.ELIGIBLE_LEADERS_NOT_AVAILABLE,
-                "No replica is live among " + set.replicas() + "."));
+                "None of the replicas " + set.replicas() + " is live."));
       }
     });
   }
 
   /**
-   * After a decision: elects for the partitions without a leader whose topic has {@code
-   * unclean.leader.election.enable}.
+   * Elects an unclean leader for each leaderless partition whose topic has {@code
+   * unclean.leader.election.enable} set. This runs after a command has been decided.
    */
   static void electWhereLossIsAccepted(Draft draft, Map<String, String> nodeConfig) {
     List<ReplicaSetImage> leaderless =
@@ -172,7 +173,9 @@ final class ElectionRules {
   }
 
   /**
-   * @param members those that accept the loss
+   * Elects an unclean leader for some partitions of a set.
+   *
+   * @param members the partitions for which data loss is accepted
    * @return false if no replica is live
    */
   private static boolean electUnclean(

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.TreeMap;
 import org.apache.kafka.common.protocol.Errors;
 
-/** The rules of the cluster's features (KIP-584), with Kafka's error codes. */
+/** Validates and applies feature level updates (KIP-584), using Kafka's error codes. */
 final class FeatureRules {
 
   private FeatureRules() {}
@@ -74,7 +74,9 @@ final class FeatureRules {
     if (update.level() < present && feature.name().equals(ClusterFeatures.FORMATS)) {
       throw new Refusal(
           Errors.INVALID_UPDATE_VERSION,
-          wanted + ". What is written at a level cannot be read at a lower one.");
+          wanted
+              + ". This feature cannot be downgraded, because data written at this level is"
+              + " unreadable at a lower one.");
     }
     for (NodeImage node : new TreeMap<>(image.nodes()).values()) {
       if (!ClusterFeatures.knows(node.features(), feature.name(), update.level())) {
@@ -83,7 +85,7 @@ final class FeatureRules {
             wanted
                 + ". Node "
                 + node.id()
-                + " does not know it: start it with a newer release first, or unregister it.");
+                + " does not support this version. Upgrade the node first, or unregister it.");
       }
     }
     return true;

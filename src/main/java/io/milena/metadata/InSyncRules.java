@@ -13,8 +13,8 @@ import java.util.Set;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Which proposals of a set's leader become its ISR (KIP-497, KIP-841, KIP-966). That fencing takes
- * nodes out is {@link NodeRules}' business.
+ * Validates and applies the ISR changes that the leader of a replica set proposes (KIP-497,
+ * KIP-841, KIP-966). {@link NodeRules} removes fenced nodes from the ISR.
  */
 final class InSyncRules {
 
@@ -43,7 +43,10 @@ final class InSyncRules {
     }
   }
 
-  /** The minimum takes a look at every topic: only where it can matter. */
+  /**
+   * Returns the minimum ISR size of the set. Computing it scans every topic, so this is skipped
+   * when all replicas are in sync.
+   */
   private static int minIsr(
       MetadataImage image, ReplicaSetImage set, List<Integer> isr, DecisionContext context) {
     return isr.size() == set.replicas().size()
@@ -57,16 +60,21 @@ final class InSyncRules {
     if (set.leader() != leader.id()) {
       throw new Refusal(
           Errors.NOT_LEADER_OR_FOLLOWER,
-          "Node " + leader.id() + " does not lead set " + set.id() + ", node " + set.leader());
+          "Node "
+              + leader.id()
+              + " is not the leader of replica set "
+              + set.id()
+              + "; the leader is node "
+              + set.leader());
     }
     if (command.partitionEpoch() != set.partitionEpoch()) {
       throw new Refusal(
           Errors.INVALID_UPDATE_VERSION,
-          "Set "
+          "Replica set "
               + set.id()
-              + " is in partition epoch "
+              + " has partition epoch "
               + set.partitionEpoch()
-              + ", the command has "
+              + ", but the request has "
               + command.partitionEpoch());
     }
   }
@@ -77,10 +85,10 @@ final class InSyncRules {
         || new HashSet<>(isr).size() != isr.size()) {
       throw new Refusal(
           Errors.INVALID_REQUEST,
-          "In sync in set "
-              + set.id()
-              + " cannot be "
+          "Invalid ISR "
               + isr
+              + " for replica set "
+              + set.id()
               + ": its replicas are "
               + set.replicas()
               + " and its leader is "
@@ -96,18 +104,17 @@ final class InSyncRules {
           Errors.INELIGIBLE_REPLICA,
           "Node "
               + replica.nodeId()
-              + " is not registered with epoch "
-              + replica.nodeEpoch()
-              + " any more");
+              + " is no longer registered with epoch "
+              + replica.nodeEpoch());
     }
     if (set.offline().contains(node.id())) {
       throw new Refusal(
           Errors.INELIGIBLE_REPLICA,
           "Node "
               + node.id()
-              + " cannot use its logs of set "
+              + " cannot be in the ISR of replica set "
               + set.id()
-              + ": it cannot be in sync there");
+              + " because its replicas are offline");
     }
     if (!set.isr().contains(node.id()) && !image.canLead(node.id())) {
       throw new Refusal(
@@ -115,7 +122,7 @@ final class InSyncRules {
           "Node "
               + node.id()
               + (node.fenced() ? " is fenced" : " is shutting down")
-              + ": it cannot be in sync in set "
+              + " and cannot join the ISR of replica set "
               + set.id());
     }
   }

@@ -10,23 +10,23 @@ import java.util.function.IntPredicate;
 import java.util.stream.Stream;
 
 /**
- * The rules of a replica set's leader, ISR and ELR (KIP-966), as functions from one state of the
- * set to the next. A replica in the ELR has every committed record, because the ISR has been below
- * {@code min.insync.replicas} since it left.
+ * The state transitions of a replica set's leader, ISR and eligible leader replicas (ELR, KIP-966),
+ * as pure functions. A replica in the ELR has every committed record, because the ISR has been
+ * below {@code min.insync.replicas} since that replica left it.
  */
 public final class Leadership {
 
   private Leadership() {}
 
   /**
-   * A new set.
+   * Creates a set whose ISR consists of its live replicas, led by the first of them.
    *
-   * @param canLead which nodes are live
+   * @param canLead tests whether a node is live
    */
   static ReplicaSetImage create(int id, List<Integer> replicas, IntPredicate canLead) {
     List<Integer> live = replicas.stream().filter(canLead::test).toList();
     if (live.isEmpty()) {
-      throw new IllegalArgumentException("no live node among " + replicas);
+      throw new IllegalArgumentException("No live node among " + replicas);
     }
     return new ReplicaSetImage(
         id,
@@ -43,11 +43,11 @@ public final class Leadership {
   }
 
   /**
-   * The set after a node left: out of the ISR, in the ELR if what remains is below the minimum, and
-   * not the leader.
+   * Removes a node from the ISR and elects another leader if necessary. The node joins the ELR if
+   * the remaining ISR is below the minimum.
    *
-   * @param minIsr smallest {@code min.insync.replicas} of the topics in the set
-   * @param canLead which nodes are live, the one that left not among them
+   * @param minIsr the smallest {@code min.insync.replicas} of the topics in the set
+   * @param canLead tests whether a node is live; must be false for the removed node
    */
   static ReplicaSetImage withoutNode(
       ReplicaSetImage set, int node, int minIsr, IntPredicate canLead) {
@@ -70,9 +70,9 @@ public final class Leadership {
   }
 
   /**
-   * The set with a leader, if it lacks one that can lead and a live in-sync or eligible replica
-   * exists: the one that {@link LeaderPlacement} names. A leader that is stopping remains where
-   * there is no other.
+   * Elects the replica that {@link LeaderPlacement} chooses if the set has no usable leader. The
+   * set is unchanged if no in-sync or eligible replica is live, so a leader that is shutting down
+   * remains the leader in that case.
    */
   static ReplicaSetImage elect(ReplicaSetImage set, int minIsr, IntPredicate canLead) {
     if (set.leader() != ReplicaSetImage.NO_LEADER
@@ -85,10 +85,10 @@ public final class Leadership {
   }
 
   /**
-   * The set led by a replica, in a new leader epoch. An eligible one is in sync from then on: it
-   * has what is committed, and it leads.
+   * Makes a replica the leader in a new leader epoch. A replica from the ELR moves to the ISR,
+   * since it has all committed records.
    *
-   * @param replica in the ISR or the ELR
+   * @param replica a member of the ISR or the ELR
    */
   static ReplicaSetImage grant(ReplicaSetImage set, int replica, int minIsr) {
     if (set.isr().contains(replica)) {
@@ -101,8 +101,9 @@ public final class Leadership {
   }
 
   /**
-   * The set led by a live replica though it may lack committed records: the first that is assigned;
-   * those that a reassignment adds come last, as they have least. Empty if no replica is live.
+   * Elects the first live replica in assignment order, even though it may lack committed records.
+   * Replicas that a reassignment is adding come last, because they have the least data. Returns
+   * empty if no replica is live.
    */
   static Optional<ReplicaSetImage> electUnclean(ReplicaSetImage set, IntPredicate canLead) {
     return Stream.of(
@@ -116,12 +117,12 @@ public final class Leadership {
   }
 
   /**
-   * A new set that partitions of another one move to, in a leader epoch of its own. It is led as
-   * that one is, if it may; else as {@link LeaderPlacement} says.
+   * Creates a detached set, in a new leader epoch, for partitions that leave {@code from}. It keeps
+   * the same leader if possible; otherwise {@link LeaderPlacement} chooses one.
    *
-   * @param replicas target and, behind it, what is to leave
-   * @param adding those of {@code replicas} that the other set does not have
-   * @param removing those of {@code replicas} that are not in the target
+   * @param replicas the target replicas, followed by those being removed
+   * @param adding the members of {@code replicas} that are being added
+   * @param removing the members of {@code replicas} that are not in the target
    */
   static ReplicaSetImage detached(
       int id,
@@ -148,8 +149,8 @@ public final class Leadership {
   }
 
   /**
-   * The set once the replicas that leave are gone; empty as long as one that is added is not in
-   * sync, or nobody in sync could lead (KIP-455).
+   * Completes a reassignment by dropping the replicas that are being removed (KIP-455). Returns
+   * empty while an added replica is not yet in sync, or no in-sync target replica can lead.
    */
   static Optional<ReplicaSetImage> completed(ReplicaSetImage set, IntPredicate canLead) {
     List<Integer> target = set.targetReplicas();
@@ -174,7 +175,7 @@ public final class Leadership {
     return Optional.of(samePartitionEpoch(elect(done, 1, canLead), done.partitionEpoch()));
   }
 
-  /** A detached set as the one where its partitions belong. */
+  /** Turns a detached set into the shared set for its replica list. */
   static ReplicaSetImage attached(ReplicaSetImage set) {
     return new ReplicaSetImage(
         set.id(),
@@ -192,9 +193,10 @@ public final class Leadership {
   }
 
   /**
-   * The set once the partitions of a detached one are in it: in a leader epoch above both, and in a
-   * partition epoch in which nothing that was proposed for fewer partitions is accepted. Empty
-   * while the two do not agree: they must have one leader, and every replica in sync.
+   * Returns the shared set as it is after the partitions of a detached set are merged into it. Its
+   * leader epoch is higher than that of the detached set, and its new partition epoch invalidates
+   * pending ISR proposals, which covered fewer partitions. Returns empty unless both sets have the
+   * same leader and all their replicas are in sync.
    */
   static Optional<ReplicaSetImage> merged(ReplicaSetImage set, ReplicaSetImage detached) {
     boolean agree =
@@ -216,11 +218,11 @@ public final class Leadership {
   }
 
   /**
-   * The set once a node cannot use its logs of it any more, though it runs: as if it had left, and
-   * it is nobody's choice until {@link #withUsable}.
+   * Marks the replica on a running node as offline. The node is removed from the ISR and cannot be
+   * elected until {@link #withUsable} is applied.
    *
-   * @param minIsr smallest {@code min.insync.replicas} of the topics in the set
-   * @param canLead which nodes are live
+   * @param minIsr the smallest {@code min.insync.replicas} of the topics in the set
+   * @param canLead tests whether a node is live
    */
   static ReplicaSetImage withOffline(
       ReplicaSetImage set, int node, int minIsr, IntPredicate canLead) {
@@ -230,13 +232,17 @@ public final class Leadership {
         marked.partitionEpoch());
   }
 
-  /** The set once a node has begun anew, and looks at its logs again. */
+  /**
+   * Clears the offline mark of a node, for example because it has restarted and checks its logs
+   * again.
+   */
   static ReplicaSetImage withUsable(ReplicaSetImage set, int node) {
     return set.offline().contains(node) ? withOffline(set, without(set.offline(), node)) : set;
   }
 
   /**
-   * The same where its logs have lost records: nobody may rely on its having all committed ones.
+   * Marks a replica as offline and also removes it from the ELR, because its logs have lost
+   * records.
    */
   static ReplicaSetImage withDamaged(
       ReplicaSetImage set, int node, int minIsr, IntPredicate canLead) {
@@ -245,11 +251,11 @@ public final class Leadership {
   }
 
   /**
-   * The set once a node can use its logs of it again, though they may lack records; in a new leader
-   * epoch, as a leader remembers what its followers had.
+   * Brings an offline replica back online. Its logs may lack records, so a new leader epoch begins,
+   * which makes the leader discard the follower progress that it has tracked.
    *
-   * @param minIsr smallest {@code min.insync.replicas} of the topics in the set
-   * @param canLead which nodes are live
+   * @param minIsr the smallest {@code min.insync.replicas} of the topics in the set
+   * @param canLead tests whether a node is live
    */
   static ReplicaSetImage withUsableAgain(
       ReplicaSetImage set, int node, int minIsr, IntPredicate canLead) {
@@ -266,8 +272,8 @@ public final class Leadership {
   }
 
   /**
-   * The set once its smallest minimum may have fallen: where the ISR reaches it, records may be
-   * committed without the ELR, so nobody in it is eligible any more.
+   * Clears the ELR if the ISR satisfies the minimum, which may have been lowered. Records can then
+   * be committed without the ELR's members, so they are no longer eligible.
    */
   static ReplicaSetImage withMinIsr(ReplicaSetImage set, int minIsr) {
     return set.elr().isEmpty() || set.isr().size() < set.minInSyncReplicas(minIsr)
@@ -276,10 +282,10 @@ public final class Leadership {
   }
 
   /**
-   * The set after a replica that is out of the ISR may have lost records: it is not eligible any
-   * more (KIP-966). The last that could be elected remains known: nobody has more than it has.
+   * Removes a replica that may have lost records from the ELR (KIP-966). If it was the last
+   * electable replica, it becomes the last known ELR, because no other replica has more data.
    *
-   * @param remainsKnown false if it begins with nothing
+   * @param remainsKnown false if the replica starts with no data
    */
   static ReplicaSetImage withoutRecords(ReplicaSetImage set, int node, boolean remainsKnown) {
     if (!set.elr().contains(node) && !set.lastKnownElr().contains(node)) {
@@ -306,10 +312,10 @@ public final class Leadership {
   }
 
   /**
-   * The set with other replicas in sync, as its leader found them. Those that left remain eligible
-   * while too few are in sync to commit anything (KIP-966).
+   * Applies the ISR that the leader proposed. Replicas that left it remain eligible while the ISR
+   * is too small to commit records (KIP-966).
    *
-   * @param isr among the replicas, the leader in it
+   * @param isr a subset of the replicas that includes the leader
    */
   static ReplicaSetImage withIsr(ReplicaSetImage set, List<Integer> isr, int minIsr) {
     List<Integer> elr = List.of();
@@ -324,8 +330,8 @@ public final class Leadership {
   }
 
   /**
-   * The set once more partitions are in it: where a replica is out of the ISR, in a partition epoch
-   * in which nothing that was proposed for fewer of them is accepted.
+   * Accounts for partitions being added to the set. If a replica is outside the ISR, the partition
+   * epoch is incremented to invalidate pending ISR proposals, which covered fewer partitions.
    */
   static ReplicaSetImage withMorePartitions(ReplicaSetImage set) {
     return set.isr().containsAll(set.replicas())
@@ -352,9 +358,9 @@ public final class Leadership {
   }
 
   /**
-   * The set with another placed leader, who leads once sharding has moved the set there.
+   * Sets the placed leader, which takes over after cluster sharding has moved the set to its node.
    *
-   * @param node one of the replicas, or {@link ReplicaSetImage#NO_LEADER} for the preferred one
+   * @param node one of the replicas, or {@link ReplicaSetImage#NO_LEADER} for the preferred replica
    */
   static ReplicaSetImage withPlacedLeader(ReplicaSetImage set, int node) {
     return new ReplicaSetImage(
@@ -374,9 +380,9 @@ public final class Leadership {
   }
 
   /**
-   * The set led by its preferred replica, as somebody asked for that: it is not placed any more.
+   * Elects the preferred replica on request and clears any load-based placement.
    *
-   * @param set its first replica in the ISR
+   * @param set a set whose first replica is in the ISR
    */
   static ReplicaSetImage grantPreferred(ReplicaSetImage set) {
     ReplicaSetImage granted = grant(set, set.replicas().getFirst(), 1);
@@ -386,12 +392,12 @@ public final class Leadership {
         : granted;
   }
 
-  /** The set as it is, in a partition epoch in which nothing that was proposed is accepted. */
+  /** Increments the partition epoch to invalidate pending ISR proposals. */
   static ReplicaSetImage withNothingProposed(ReplicaSetImage set) {
     return changed(set, set.partitionEpoch() + 1, set.offline());
   }
 
-  /** Two steps of one decision are one change. */
+  /** Overrides the partition epoch, so that two steps of one decision count as a single change. */
   private static ReplicaSetImage samePartitionEpoch(ReplicaSetImage set, int partitionEpoch) {
     return changed(set, partitionEpoch, set.offline());
   }

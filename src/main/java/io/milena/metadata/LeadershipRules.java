@@ -15,15 +15,16 @@ import java.util.function.IntPredicate;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * The rules of planned leadership: a replica set's entity claims it where it starts and resigns
- * where it ends. Emergencies are {@link NodeRules}' business.
+ * Handles planned leadership changes. The sharded entity of a replica set claims leadership on the
+ * node where it starts, and resigns when it stops. {@link NodeRules} handles failover.
  */
 final class LeadershipRules {
 
   private LeadershipRules() {}
 
   /**
-   * Grants the set to a live in-sync (or eligible) replica; changes nothing if it leads already.
+   * Makes the claiming node the leader if it is a live in-sync or eligible replica. Nothing changes
+   * if it already is the leader.
    */
   static Decision<LeadershipDecided> claim(
       MetadataImage image, ClaimLeadership command, DecisionContext context) {
@@ -37,8 +38,7 @@ final class LeadershipRules {
       }
       checkLeaderEpoch(set, command.leaderEpoch());
       checkHasCommittedRecords(image, set, node.id());
-      // Only a grant to an eligible replica asks for the minimum, which takes a look at every
-      // topic.
+      // Computing the minimum scans every topic, and only the election of an ELR member needs it.
       int minIsr =
           set.isr().contains(node.id())
               ? 1
@@ -52,8 +52,8 @@ final class LeadershipRules {
   }
 
   /**
-   * Grants the set to the in-sync replica that {@link LeaderPlacement} names in the leader's place;
-   * refused where there is none, and the leader stays.
+   * Transfers leadership to the in-sync replica that {@link LeaderPlacement} chooses. If there is
+   * none, the command is rejected and the leader is unchanged.
    */
   static Decision<LeadershipDecided> resign(MetadataImage image, ResignLeadership command) {
     Draft draft = new Draft(image);
@@ -72,7 +72,7 @@ final class LeadershipRules {
                 + set.id()
                 + " can lead: node "
                 + node.id()
-                + " remains its leader (in sync: "
+                + " remains its leader (ISR: "
                 + set.isr()
                 + ")");
       }
@@ -84,7 +84,9 @@ final class LeadershipRules {
     }
   }
 
-  /** Says who shall lead a set for the load of the cluster; who leads now stays the leader. */
+  /**
+   * Records which replica should lead a set to balance the load. The current leader is unchanged.
+   */
   static Decision<LeadershipDecided> place(MetadataImage image, PlaceLeader command) {
     Draft draft = new Draft(image);
     try {
@@ -93,11 +95,11 @@ final class LeadershipRules {
       if (command.partitionEpoch() != set.partitionEpoch()) {
         throw new Refusal(
             Errors.INVALID_UPDATE_VERSION,
-            "Set "
+            "Replica set "
                 + set.id()
-                + " is in partition epoch "
+                + " has partition epoch "
                 + set.partitionEpoch()
-                + ", the command has "
+                + ", but the request has "
                 + command.partitionEpoch());
       }
       checkCanBePlaced(image, set, command.nodeId());
@@ -118,25 +120,27 @@ final class LeadershipRules {
     if (set.detached() || image.isAwaited(set)) {
       throw new Refusal(
           Errors.INELIGIBLE_REPLICA,
-          "Set " + set.id() + " is detached, or partitions come back to it: it is not placed");
+          "Cannot place the leader of replica set "
+              + set.id()
+              + ": the set is detached, or a detached set is waiting to merge into it");
     }
     if (!set.isr().contains(nodeId) || !image.canLead(nodeId)) {
       throw new Refusal(
           Errors.INELIGIBLE_REPLICA,
           "Node "
               + nodeId
-              + " cannot lead set "
+              + " cannot lead replica set "
               + set.id()
-              + ": in sync are "
+              + ": the ISR is "
               + set.isr()
-              + (image.canLead(nodeId) ? "" : ", and it is not live"));
+              + (image.canLead(nodeId) ? "" : ", and the node is not live"));
     }
   }
 
   /**
-   * The set that a command is about.
+   * Looks up a replica set.
    *
-   * @throws Refusal if there is none
+   * @throws Refusal if the set does not exist
    */
   static ReplicaSetImage existing(MetadataImage image, int setId) {
     ReplicaSetImage set = image.replicaSets().get(setId);
@@ -153,30 +157,33 @@ final class LeadershipRules {
           "Node "
               + node.id()
               + (node.fenced() ? " is fenced" : " is shutting down")
-              + ": it can lead nothing");
+              + " and cannot become a leader");
     }
   }
 
-  /** Who decided to ask before the last grant must look again: its request is out of date. */
+  /**
+   * Rejects a request whose leader epoch is not the current one, such as a request made before the
+   * latest election.
+   */
   static void checkLeaderEpoch(ReplicaSetImage set, int leaderEpoch) {
     if (leaderEpoch < set.leaderEpoch()) {
       throw new Refusal(
           Errors.FENCED_LEADER_EPOCH,
-          "Set "
+          "Replica set "
               + set.id()
-              + " is in leader epoch "
+              + " has leader epoch "
               + set.leaderEpoch()
-              + ", the command has "
+              + ", but the request has the older epoch "
               + leaderEpoch);
     }
     if (leaderEpoch > set.leaderEpoch()) {
       throw new Refusal(
           Errors.UNKNOWN_LEADER_EPOCH,
-          "Set "
+          "Replica set "
               + set.id()
-              + " is in leader epoch "
+              + " has leader epoch "
               + set.leaderEpoch()
-              + ", the command already has "
+              + ", but the request has the newer epoch "
               + leaderEpoch);
     }
   }
@@ -196,11 +203,11 @@ final class LeadershipRules {
           Errors.INELIGIBLE_REPLICA,
           "Node "
               + nodeId
-              + " may not lead set "
+              + " is not eligible to lead replica set "
               + set.id()
-              + ": in sync are "
+              + ": the ISR is "
               + set.isr()
-              + ", eligible if none of those is live "
+              + " and the ELR, which is used only if no ISR member is live, is "
               + set.elr());
     }
   }

@@ -11,23 +11,25 @@ import java.util.Set;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Who belongs to the metadata group, given who is registered: every registered node follows the
- * log, and of these a few vote. One change at a time, as Raft wants it.
+ * Derives the membership of the metadata quorum from the registered nodes. Every registered node
+ * replicates the metadata log, and a few of them vote. Raft requires that members change one at a
+ * time.
  *
- * <p>The group is led from one voter to an odd number of them only: two voters bear no failure, and
- * one of them failing is likelier than one alone.
+ * <p>The quorum grows from one voter only when it can reach an odd number. Two voters tolerate no
+ * failure, and are more likely to suffer one than a single voter is.
  */
 public final class MembershipPlan {
 
   private MembershipPlan() {}
 
   /**
-   * The next change, if one is due: a registered node becomes a learner; a member that is not
-   * registered any more goes; learners that are live and have caught up become voters.
+   * Returns the next membership change, if any. In order of priority, a registered node is added as
+   * a learner, an unregistered member is removed, and a live learner that has caught up is promoted
+   * to voter.
    *
-   * @param self the leader, which never removes itself
-   * @param caughtUp members that have the leader's log but for its very end
-   * @param votersTarget how many shall vote, where there are so many nodes
+   * @param self the quorum leader, which never removes itself
+   * @param caughtUp the members whose logs are at or near the end of the leader's log
+   * @param votersTarget the desired number of voters, if there are enough nodes
    */
   public static Optional<MembershipChange> next(
       MetadataImage image, Membership now, int self, Set<Integer> caughtUp, int votersTarget) {
@@ -44,18 +46,19 @@ public final class MembershipPlan {
     return promotion(image, now, caughtUp, votersTarget);
   }
 
-  /** What is to be done about a {@link MetadataCommand.ChangeVoter}. */
+  /** The outcome of validating a {@link MetadataCommand.ChangeVoter}. */
   public sealed interface Requested {
-    /** The group shall change so. */
+    /** The request is valid and requires this membership change. */
     record Due(MembershipChange change) implements Requested {}
 
-    /** It shall not. */
+    /** The request is rejected with this reply. */
     record Refused(MetadataReply.Done reply) implements Requested {}
   }
 
   /**
-   * The change that somebody asks for. A node that does not vote any more goes on following. One
-   * that would be made a voter again by {@link #next} is refused, as the asker would be misled.
+   * Validates a request to add or remove a voter. A removed voter becomes a learner. The removal is
+   * rejected if {@link #next} would promote the node again, because a successful reply would be
+   * misleading.
    */
   public static Requested requested(
       MetadataImage image, Membership now, MetadataCommand.ChangeVoter command, int votersTarget) {
@@ -63,7 +66,7 @@ public final class MembershipPlan {
     boolean isVoter = now.voters().contains(node);
     if (command.votes()) {
       return isVoter
-          ? refused(Errors.DUPLICATE_VOTER, "Node " + node + " is a voter already")
+          ? refused(Errors.DUPLICATE_VOTER, "Node " + node + " is already a voter")
           : new Requested.Due(new MembershipChange.AddVoter(node));
     }
     if (!isVoter) {
@@ -81,9 +84,9 @@ public final class MembershipPlan {
           Errors.INVALID_REQUEST,
           "Node "
               + node
-              + " would be made a voter again at once, as the group is to have "
+              + " would be promoted to voter again immediately, because milena.metadata.voters is "
               + votersTarget
-              + " (milena.metadata.voters): add another voter first, or stop the node");
+              + ": add another voter first, or stop the node");
     }
     return new Requested.Due(change);
   }

@@ -6,18 +6,18 @@ import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.MetadataReplay;
 
 /**
- * Decides commands: a pure function of the image, the command and the context. Only replayed
- * records change an image, see {@link MetadataReplay}.
+ * Decides metadata commands, as a pure function of the image, the command and the context. An image
+ * changes only by replaying records; see {@link MetadataReplay}.
  */
 public final class MetadataCore {
 
   private MetadataCore() {}
 
   /**
-   * What the metadata leader does about a command.
+   * Returns the quorum leader's decision on a command.
    *
-   * @param image with every record the leader has appended, committed or not, so that decisions are
-   *     serial
+   * @param image the image with every record that the leader has appended, committed or not, so
+   *     that decisions are serialized
    */
   public static Decision<? extends MetadataReply> decide(
       MetadataImage image, MetadataCommand<?> command, DecisionContext context) {

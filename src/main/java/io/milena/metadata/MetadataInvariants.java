@@ -12,13 +12,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** What must hold of every image, and between an image and a later one. */
+/** Checks the invariants of a metadata image, and those between an image and a later one. */
 public final class MetadataInvariants {
 
   private MetadataInvariants() {}
 
   /**
-   * @throws IllegalStateException naming the first thing that does not hold
+   * Checks the invariants of one image.
+   *
+   * @throws IllegalStateException describing the first violation
    */
   public static void check(MetadataImage image) {
     require(
@@ -28,7 +30,9 @@ public final class MetadataInvariants {
         .topicsByName()
         .forEach((name, topic) -> {
           require(topic.name().equals(name), "topic " + name + " is called " + topic.name());
-          require(topic.equals(image.topic(topic.id())), "id of " + name + " is another's");
+          require(
+              topic.equals(image.topic(topic.id())),
+              "ID of topic " + name + " maps to another topic");
           checkPartitions(image, topic);
         });
     Map<Integer, Integer> sizes = new HashMap<>();
@@ -37,11 +41,14 @@ public final class MetadataInvariants {
         .values()
         .forEach(topic ->
             topic.partitions().forEach(it -> sizes.merge(it.replicaSetId(), 1, Integer::sum)));
-    require(sizes.equals(image.topics().partitionsBySet()), "partitions counted wrongly");
+    require(
+        sizes.equals(image.topics().partitionsBySet()), "wrong partition counts per replica set");
     image
         .replicaSets()
         .forEach((id, set) -> {
-          require(set.id() == id && id < image.next().replicaSetId(), "id of set " + set);
+          require(
+              set.id() == id && id < image.next().replicaSetId(),
+              "invalid ID of replica set " + set);
           checkSet(image, set);
         });
     checkListsAreUnique(image);
@@ -50,15 +57,18 @@ public final class MetadataInvariants {
         .forEach((id, node) ->
             require(
                 node.id() == id && node.nodeEpoch() < image.next().nodeEpoch(),
-                "id or epoch of node " + node));
+                "invalid ID or epoch of node " + node));
     image
         .configs()
-        .forEach((resource, overrides) -> require(!overrides.isEmpty(), "empty " + resource));
+        .forEach((resource, overrides) ->
+            require(!overrides.isEmpty(), "empty overrides for " + resource));
   }
 
   /**
-   * @param later an image made from {@code earlier} by records
-   * @throws IllegalStateException naming the first thing that went backwards
+   * Checks that IDs and epochs only move forward from one image to a later one.
+   *
+   * @param later an image produced by applying records to {@code earlier}
+   * @throws IllegalStateException describing the first violation
    */
   public static void checkOrder(MetadataImage earlier, MetadataImage later) {
     require(later.next().producerId() >= earlier.next().producerId(), "producer ids go backwards");
@@ -69,11 +79,11 @@ public final class MetadataInvariants {
       if (after == null) {
         continue;
       }
-      require(after.leaderEpoch() >= before.leaderEpoch(), "leader epoch of " + after);
+      require(after.leaderEpoch() >= before.leaderEpoch(), "leader epoch decreased in " + after);
       require(before.replicas().containsAll(after.replicas()), "a new replica in " + after);
       require(
           after.equals(before) || after.partitionEpoch() > before.partitionEpoch(),
-          "partition epoch of " + after);
+          "partition epoch did not increase in " + after);
       require(
           after.leader() == before.leader()
               || after.leader() == ReplicaSetImage.NO_LEADER
@@ -83,15 +93,18 @@ public final class MetadataInvariants {
     checkPartitionOrder(earlier, later);
   }
 
-  /** Partitions with one list of replicas share a set, unless detached. */
+  /** Checks that no two shared replica sets have the same replica list. */
   private static void checkListsAreUnique(MetadataImage image) {
     Set<List<Integer>> lists = new HashSet<>();
     for (ReplicaSetImage set : image.replicaSets().values()) {
-      require(set.detached() || lists.add(set.replicas()), "a second set like " + set);
+      require(set.detached() || lists.add(set.replicas()), "duplicate replica list in " + set);
     }
   }
 
-  /** Clients follow partitions: whatever set a partition is in, its epochs only grow. */
+  /**
+   * Checks that a partition's leader epoch increases when it moves to another set, because clients
+   * track epochs by partition.
+   */
   private static void checkPartitionOrder(MetadataImage earlier, MetadataImage later) {
     for (TopicImage topic : earlier.topicsById().values()) {
       TopicImage topicLater = later.topic(topic.id());
@@ -104,7 +117,12 @@ public final class MetadataInvariants {
             later.replicaSetOf(topicLater.partitions().get(partition.partition()));
         require(
             before.id() == after.id() || after.leaderEpoch() > before.leaderEpoch(),
-            "leader epoch of " + topic.name() + "-" + partition.partition() + " in " + after);
+            "leader epoch of "
+                + topic.name()
+                + "-"
+                + partition.partition()
+                + " did not increase in "
+                + after);
       }
     }
   }
@@ -124,36 +142,40 @@ public final class MetadataInvariants {
   private static void checkSet(MetadataImage image, ReplicaSetImage set) {
     List<Integer> replicas = set.replicas();
     require(!replicas.isEmpty(), "no replicas in " + set);
-    require(new HashSet<>(replicas).size() == replicas.size(), "a replica twice in " + set);
-    require(replicas.containsAll(set.addingReplicas()), "adds no replica of " + set);
-    require(replicas.containsAll(set.removingReplicas()), "removes no replica of " + set);
+    require(new HashSet<>(replicas).size() == replicas.size(), "duplicate replica in " + set);
+    require(replicas.containsAll(set.addingReplicas()), "adding replica is not assigned in " + set);
+    require(
+        replicas.containsAll(set.removingReplicas()), "removing replica is not assigned in " + set);
     require(
         set.addingReplicas().stream().noneMatch(set.removingReplicas()::contains),
-        "adds and removes the same in " + set);
-    require(!set.targetReplicas().isEmpty(), "nothing would be left of " + set);
-    require(set.detached() || !set.isReassigning(), "a reassignment in shared " + set);
-    require(image.nodes().keySet().containsAll(set.isr()), "unknown node in sync in " + set);
-    require(replicas.containsAll(set.isr()), "ISR beyond the replicas of " + set);
-    require(replicas.containsAll(set.elr()), "ELR beyond the replicas of " + set);
-    require(replicas.containsAll(set.offline()), "offline beyond the replicas of " + set);
-    require(set.detached() || set.offline().isEmpty(), "offline in shared " + set);
-    require(set.isr().stream().noneMatch(set.offline()::contains), "offline and in sync in " + set);
+        "a replica is both added and removed in " + set);
+    require(!set.targetReplicas().isEmpty(), "no target replicas in " + set);
+    require(set.detached() || !set.isReassigning(), "reassignment in shared set " + set);
+    require(
+        image.nodes().keySet().containsAll(set.isr()), "unregistered node in the ISR of " + set);
+    require(replicas.containsAll(set.isr()), "ISR member is not a replica of " + set);
+    require(replicas.containsAll(set.elr()), "ELR member is not a replica of " + set);
+    require(replicas.containsAll(set.offline()), "offline node is not a replica of " + set);
+    require(set.detached() || set.offline().isEmpty(), "offline replica in shared set " + set);
+    require(
+        set.isr().stream().noneMatch(set.offline()::contains),
+        "offline replica in the ISR of " + set);
     require(
         !set.isPlaced() || replicas.indexOf(set.placedLeader()) > 0,
-        "placed on no other replica of " + set);
-    require(!set.isPlaced() || !set.detached(), "placed by load in detached " + set);
-    require(set.isr().stream().noneMatch(set.elr()::contains), "in ISR and ELR of " + set);
+        "placed leader is not a non-preferred replica of " + set);
+    require(!set.isPlaced() || !set.detached(), "placed leader in detached set " + set);
+    require(set.isr().stream().noneMatch(set.elr()::contains), "ISR and ELR overlap in " + set);
     require(
         set.lastKnownElr().isEmpty() || (set.isr().isEmpty() && set.elr().isEmpty()),
-        "known as the last beside eligible ones in " + set);
+        "last known ELR is set although the ISR or ELR is not empty in " + set);
     if (set.leader() != ReplicaSetImage.NO_LEADER) {
-      require(set.isr().contains(set.leader()), "leader out of the ISR of " + set);
+      require(set.isr().contains(set.leader()), "leader is not in the ISR of " + set);
       NodeImage leader = image.nodes().get(set.leader());
       require(leader != null && !leader.fenced(), "leader of " + set + " is fenced");
     } else {
       require(
           LeaderPlacement.choose(set, node -> image.canLead(node)).isEmpty(),
-          "a live node could lead " + set);
+          "no leader although a live node could lead " + set);
     }
   }
 

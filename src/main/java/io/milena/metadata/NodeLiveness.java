@@ -12,37 +12,42 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Which nodes the metadata leader fences: those whose process is gone for certain, at once, and
- * those that nothing was heard of for too long. Every member keeps note of what it hears, so that
- * one that becomes the leader knows what became of the last. Not safe for threads.
+ * Determines which nodes the quorum leader fences. A node whose process is known to have exited is
+ * fenced immediately, and a node that misses heartbeats is fenced after a timeout. Every quorum
+ * member tracks heartbeats, so that a new leader knows how long the previous leader has been
+ * unresponsive. This class is not thread-safe.
  *
- * <p>Time is what {@link #pass} is told: only that counts in which this node ran, so that one that
- * was paused, or could not get at its disk, blames nobody for what it has not heard meanwhile.
+ * <p>Time advances only through {@link #pass}, and covers only periods in which this node was
+ * running. A node that was paused or blocked on its disk therefore does not fence others for the
+ * heartbeats that it could not receive.
  */
 public final class NodeLiveness {
 
   /**
-   * A command that was not decided, as leadership was being handed over, is repeated after this.
+   * The delay before a fence command is retried, for example after it was dropped during a quorum
+   * leadership transfer.
    */
   private static final long REPEAT_NANOS = 1_000_000_000;
 
   /**
-   * So long after its start a process still loads its code, and may be heard only now and then
-   * where the machine is busy. To fence it would have it start anew, and leave a partition without
-   * enough replicas where nodes are restarted one after the other.
+   * The grace period after a node starts. The process is still loading classes and may send
+   * heartbeats irregularly on a busy machine. Fencing it would force it to start over, and could
+   * leave partitions with too few replicas during a rolling restart.
    */
   private static final long YOUNG_NANOS = 5_000_000_000L;
 
   /**
-   * A node that was seen at work so lately is no more than slow to answer. One that hears nobody
-   * any more still answers what it was asked before, half a second later: that, too, must be over
-   * when the silence is, or it would be fenced later than without this.
+   * A node with other activity within this window is considered slow rather than failed. A node
+   * that no longer receives anything still responds to earlier requests up to half a second later.
+   * That delay plus this window must fit within the heartbeat timeout, or such a node would be
+   * fenced later than it would be without this rule.
    */
   private static final long AT_WORK_NANOS = 500_000_000;
 
   /**
-   * So many times the silence of others is one's that is young or was seen at work: not for ever,
-   * as a process may replicate and yet decide nothing any more.
+   * The factor by which the heartbeat timeout is extended for a recently started or active node.
+   * The extension is bounded, because a process may keep replicating while it no longer handles
+   * metadata.
    */
   private static final int PATIENCE = 3;
 
@@ -50,9 +55,9 @@ public final class NodeLiveness {
   private static final long NEVER = -1;
 
   /**
-   * A node to be fenced.
+   * A decision to fence a node.
    *
-   * @param reason for people, completing "node 2 ..."
+   * @param reason a human-readable phrase that completes "node 2 ..."
    */
   public record Verdict(FenceNode command, String reason) {}
 
@@ -63,10 +68,10 @@ public final class NodeLiveness {
   private final Map<Integer, Long> sawNanos = new HashMap<>();
   private final Map<Integer, Long> goneByEpoch = new HashMap<>();
 
-  /** Of nodes that are not fenced. */
+  /** The uptime of the unfenced nodes. */
   private final NodeLives lives = new NodeLives();
 
-  /** By node epoch, when it was last asked to fence that registration. */
+  /** The time of the last fence command for each node epoch. */
   private final Map<Long, Long> askedNanos = new HashMap<>();
 
   private long seesSinceNanos = NEVER;
@@ -75,22 +80,25 @@ public final class NodeLiveness {
   private long nowNanos;
 
   /**
-   * @param self never fenced by itself
-   * @param silenceNanos without a sign of life, in this object's time; 0 for no limit
+   * Creates a tracker.
+   *
+   * @param self the ID of this node, which never fences itself
+   * @param silenceNanos the heartbeat timeout, measured on this object's clock; 0 disables it
    */
   public NodeLiveness(int self, long silenceNanos) {
     this.self = self;
     this.silenceNanos = silenceNanos;
   }
 
-  /** So many nanoseconds have passed in which this node ran. */
+  /** Advances the clock by a period in which this node was running. */
   public void pass(long nanos) {
     nowNanos += nanos;
   }
 
   /**
-   * Takes note of whose life has begun: every member does, as any may have to judge them. Those
-   * that are in the first image with any began theirs before this process did, however long ago.
+   * Records which incarnations have started. Every member does so, because any of them may become
+   * the leader. Nodes in the first non-empty image started at an unknown time before this process,
+   * and get no grace period.
    */
   public void see(MetadataImage image) {
     if (seesSinceNanos == NEVER && !image.nodes().isEmpty()) {
@@ -99,31 +107,38 @@ public final class NodeLiveness {
     lives.see(image, node -> !node.fenced(), nowNanos);
   }
 
-  /** A message of a node came. */
+  /** Records that a metadata quorum message arrived from a node. */
   public void heard(int nodeId) {
     heardNanos.put(nodeId, nowNanos);
   }
 
-  /** A node's process was seen at work, though nothing was heard of its member. */
+  /** Records activity of a node other than a metadata quorum message. */
   public void saw(int nodeId) {
     sawNanos.put(nodeId, nowNanos);
   }
 
-  /** For how long each node was not heard of, in this object's time; without those never heard. */
+  /**
+   * Returns the milliseconds since the last message from each node, on this object's clock. Nodes
+   * that have never sent one are omitted.
+   */
   public Map<Integer, Long> silentMs() {
     Map<Integer, Long> silentMs = new HashMap<>();
     heardNanos.forEach((node, heard) -> silentMs.put(node, (nowNanos - heard) / 1_000_000));
     return silentMs;
   }
 
-  /** The process behind a registration is gone; a later registration of the node is another's. */
+  /**
+   * Records that the process with the given registration has exited. Later registrations of the
+   * node are not affected.
+   */
   public void gone(int nodeId, long nodeEpoch) {
     goneByEpoch.merge(nodeId, nodeEpoch, Math::max);
   }
 
   /**
-   * This member leads from now on. Whoever sends to leaders only was not heard until now; that the
-   * last leader was not heard is why there is a new one.
+   * Records that this member has become the leader. Followers send messages only to the leader, so
+   * their timeouts restart now. The previous leader's timeout keeps running, because its missed
+   * heartbeats caused the election.
    */
   public void lead(int lastLeader) {
     this.lastLeader = lastLeader;
@@ -132,7 +147,10 @@ public final class NodeLiveness {
     askedNanos.clear();
   }
 
-  /** Whom the leader fences now. Names a registration again if it is still live after a while. */
+  /**
+   * Returns the nodes to fence now. A registration is returned again if it is still unfenced after
+   * the retry delay.
+   */
   public List<Verdict> verdicts(MetadataImage image) {
     List<Verdict> verdicts = new ArrayList<>();
     Set<Long> live = new HashSet<>();
@@ -156,11 +174,11 @@ public final class NodeLiveness {
       if (node.controlledShutdown()) {
         return "has stopped";
       }
-      return "is gone: its connections broke and its port refuses new ones";
+      return "has exited: its connections were closed and its port refuses new ones";
     }
     long silent = nowNanos - heardNanos.computeIfAbsent(node.id(), _ -> nowNanos);
     return silenceNanos > 0 && silent > silenceNanos && !isGivenTime(node, silent)
-        ? "was not heard of for " + silent / 1_000_000 + " ms"
+        ? "has sent no heartbeat for " + silent / 1_000_000 + " ms"
         : "";
   }
 
@@ -173,7 +191,10 @@ public final class NodeLiveness {
     return saw != null && nowNanos - saw < AT_WORK_NANOS;
   }
 
-  /** All have waited for the last leader already; once it has started again it is as others are. */
+  /**
+   * Returns whether a node is in its startup grace period. The previous leader gets none unless it
+   * has restarted since the election, because the cluster has already waited for it.
+   */
   private boolean isYoung(NodeImage node) {
     long since = lives.since(node, nowNanos - YOUNG_NANOS);
     return since > seesSinceNanos

@@ -22,10 +22,10 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** The rules of registration, fencing and producer id blocks. */
+/** Handles node registration, fencing and the allocation of producer ID blocks. */
 final class NodeRules {
 
-  /** Producer ids a node gets at a time (as Kafka). */
+  /** The number of producer IDs allocated to a node at a time, as in Kafka. */
   static final int PRODUCER_ID_BLOCK_SIZE = 1000;
 
   private NodeRules() {}
@@ -79,7 +79,7 @@ final class NodeRules {
                 false,
                 command.fsyncByDefault(),
                 features(command),
-                // What is not written yet is not decided by either.
+                // Decisions must not depend on a field that the current format does not persist.
                 ClusterFeatures.formats(draft.image()) < MetadataRecordCodec.WITH_HEAPS
                     ? 0
                     : command.heapBytes())));
@@ -87,10 +87,11 @@ final class NodeRules {
   }
 
   /**
-   * A node comes back with less than it had: nobody may rely on its having all that is committed.
-   * What is in {@code fsync} topics only was on disk.
+   * Removes a node that may have lost records from each ELR. Sets that contain only {@code fsync}
+   * topics are exempt, because their records were flushed.
    *
-   * @param before its last life; null if it begins with nothing, or nobody knows of it any more
+   * @param before the node's previous registration; null if it starts empty or has been
+   *     unregistered
    */
   private static void loseRecords(Draft draft, int nodeId, @Nullable NodeImage before) {
     List<ReplicaSetImage> sets =
@@ -109,7 +110,9 @@ final class NodeRules {
     }
   }
 
-  /** The answer to the first attempt was lost, and the node asks again. */
+  /**
+   * Returns whether the command is a retry of the current registration, whose response was lost.
+   */
   private static boolean isRepeated(NodeImage known, MetadataCommand.RegisterNode command) {
     return known.incarnation().equals(command.incarnation())
         && known.endpoints().equals(command.endpoints())
@@ -122,11 +125,11 @@ final class NodeRules {
 
   private static Map<String, ClusterFeatures.Levels> features(
       MetadataCommand.RegisterNode command) {
-    // An older release does not speak of them.
+    // An older release does not send its features.
     return Objects.requireNonNullElse(command.features(), Map.of());
   }
 
-  /** A node must understand what the cluster does already. */
+  /** Rejects a node that does not support the cluster's current feature levels. */
   private static void checkFeatures(MetadataImage image, MetadataCommand.RegisterNode command) {
     List<String> unknown = ClusterFeatures.unknownTo(image, features(command));
     if (!unknown.isEmpty()) {
@@ -134,31 +137,35 @@ final class NodeRules {
           Errors.UNSUPPORTED_VERSION,
           "The release of node "
               + command.nodeId()
-              + " does not fit this cluster, which works with "
+              + " is incompatible with this cluster, which uses "
               + String.join(", ", unknown)
-              + ": start the node with the release that the others have");
+              + ": start the node with the same release as the other nodes");
     }
   }
 
   private static void checkRegistration(MetadataCommand.RegisterNode command) {
     if (command.nodeId() < 0) {
-      throw new Refusal(Errors.INVALID_REGISTRATION, "Node id " + command.nodeId() + " is below 0");
+      throw new Refusal(
+          Errors.INVALID_REGISTRATION, "Node id " + command.nodeId() + " is negative");
     }
     if (command.endpoints().isEmpty()) {
       throw new Refusal(
-          Errors.INVALID_REGISTRATION, "Node " + command.nodeId() + " names no listener");
+          Errors.INVALID_REGISTRATION, "Node " + command.nodeId() + " has no listener");
     }
     Set<String> listeners = new HashSet<>();
     for (NodeImage.Endpoint endpoint : command.endpoints()) {
       if (!listeners.add(endpoint.listener())) {
         throw new Refusal(
             Errors.INVALID_REGISTRATION,
-            "Node " + command.nodeId() + " names listener " + endpoint.listener() + " twice");
+            "Node " + command.nodeId() + " specifies listener " + endpoint.listener() + " twice");
       }
     }
   }
 
-  /** Each node of the copy asks for it; the first has it done. */
+  /**
+   * Gives a copied cluster its own ID. Every node of the copy sends this command, and the first one
+   * takes effect.
+   */
   static Decision<MetadataReply.Done> renameCluster(
       MetadataImage image, MetadataCommand.RenameCluster command) {
     Draft draft = new Draft(image);
@@ -176,16 +183,18 @@ final class NodeRules {
     return draft.decided(new MetadataReply.Done(Errors.NONE, ""));
   }
 
-  /** The node is of this cluster, and no other directory goes by its id. */
+  /**
+   * Checks that the node belongs to this cluster and that no other data directory uses its node ID.
+   */
   private static void checkBelongs(MetadataImage image, MetadataCommand.RegisterNode command) {
     if (image.clusterId().isPresent() && !image.clusterId().get().equals(command.clusterId())) {
       throw new Refusal(
           Errors.INCONSISTENT_CLUSTER_ID,
           "Node "
               + command.nodeId()
-              + " has a data directory of cluster "
+              + " has a data directory that belongs to cluster "
               + command.clusterId()
-              + ", this is cluster "
+              + ", but this is cluster "
               + image.clusterId().get());
     }
     NodeImage known = image.nodes().get(command.nodeId());
@@ -199,8 +208,8 @@ final class NodeRules {
               + " belongs to the node at "
               + known.clusterAddress()
               + (known.fenced() ? ", which is not running" : ", which is running")
-              + ", with another data directory: give this node another node.id, or unregister that"
-              + " one first if it is gone for good");
+              + " and has a different data directory: give this node another node.id, or first"
+              + " unregister the other node if it has been removed permanently");
     }
   }
 
@@ -289,14 +298,17 @@ final class NodeRules {
     for (ReplicaSetImage set : setsOf(draft.image(), node.id())) {
       ReplicaSetImage without =
           Leadership.withoutNode(set, node.id(), minIsr.getOrDefault(set.id(), 1), canLead);
-      // Also where it was out of the ISR: its leader waits for it no more, so that what was
-      // proposed
-      // before must not bring it in, should the same life of the node be unfenced once more.
+      // Increment the partition epoch even if the node was not in the ISR. The leader no longer
+      // waits for it, so an earlier proposal must not add it to the ISR if the same incarnation is
+      // unfenced again.
       change(draft, set, without.equals(set) ? Leadership.withNothingProposed(set) : without);
     }
   }
 
-  /** Forgets a fenced node. A live one would be without a registration and go on running. */
+  /**
+   * Unregisters a fenced node. A live node is rejected, because it would keep running without a
+   * registration.
+   */
   static Decision<MetadataReply.Done> unregister(
       MetadataImage image, MetadataCommand.UnregisterNode command) {
     Draft draft = new Draft(image);
@@ -311,14 +323,14 @@ final class NodeRules {
       return draft.decided(
           new MetadataReply.Done(
               Errors.INVALID_REQUEST,
-              "Node " + node.id() + " is running: stop it before it is unregistered"));
+              "Node " + node.id() + " is running: stop it before you unregister it"));
     }
     RegisteredSettings.replace(image, node.id(), Map.of()).ifPresent(draft::add);
     draft.add(new MetadataRecord.NodeUnregistered(node.id()));
     return draft.decided(new MetadataReply.Done(Errors.NONE, ""));
   }
 
-  /** What the image knows about a change of voters: that the node is the one that is meant. */
+  /** Checks that the node in a voter change is registered with the given directory ID. */
   static Decision<MetadataReply.Done> checkVoter(
       MetadataImage image, MetadataCommand.ChangeVoter command) {
     NodeImage node = image.nodes().get(command.nodeId());
@@ -330,8 +342,8 @@ final class NodeRules {
               "Node "
                   + command.nodeId()
                   + (command.votes()
-                      ? " is not registered: start it, and let it join"
-                      : " is no voter: it is not registered any more"));
+                      ? " is not registered: start it and join it to the cluster first"
+                      : " is not a voter: it is no longer registered"));
     } else if (!node.logDirs().contains(command.directoryId())) {
       reply =
           new MetadataReply.Done(
@@ -366,9 +378,9 @@ final class NodeRules {
   }
 
   /**
-   * The registration that a command is about.
+   * Returns the registration that a command refers to.
    *
-   * @throws Refusal if there is none, or a newer one
+   * @throws Refusal if the node is not registered or has a different epoch
    */
   static NodeImage registered(MetadataImage image, int nodeId, long nodeEpoch) {
     @Nullable NodeImage node = image.nodes().get(nodeId);
@@ -382,7 +394,7 @@ final class NodeRules {
               + nodeId
               + " is registered with epoch "
               + node.nodeEpoch()
-              + ", the command has "
+              + ", but the request has "
               + nodeEpoch);
     }
     return node;

@@ -20,10 +20,13 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * What follows when a node that runs cannot use the logs of some partitions, because their disk
- * died say (KIP-112; KIP-858 has the controller know the directory of each replica instead). Those
- * partitions are detached, so that the node goes on leading the others of their sets, and come back
- * once it has begun anew, or has repaired its logs, and is in sync with them.
+ * Handles replicas that go offline on a running node, for example after a disk failure (KIP-112).
+ * Unlike in KIP-858, the node reports partitions, and the controller does not track the directory
+ * of each replica.
+ *
+ * <p>The affected partitions are detached, so that the node can keep leading the other partitions
+ * of their sets. They are merged back after the node has restarted or repaired its logs, and has
+ * caught up.
  */
 final class OfflineRules {
 
@@ -51,7 +54,7 @@ final class OfflineRules {
         Leadership::withUsableAgain);
   }
 
-  /** What becomes of a set, see {@link Leadership}. */
+  /** A state transition of a replica set; see {@link Leadership}. */
   @FunctionalInterface
   private interface Change {
     ReplicaSetImage of(ReplicaSetImage set, int node, int minIsr, IntPredicate canLead);
@@ -94,9 +97,10 @@ final class OfflineRules {
   }
 
   /**
-   * The partitions that are news, by set.
+   * Returns the reported partitions whose state changes, grouped by replica set.
    *
-   * @param offline whether the node has reported them as offline before
+   * @param offline true to select the partitions that are currently offline on the node, false to
+   *     select the others
    */
   private static Map<Integer, Map<Uuid, List<Integer>>> concerned(
       MetadataImage image, int nodeId, List<TopicPartitions> partitions, boolean offline) {
@@ -126,7 +130,9 @@ final class OfflineRules {
     return partitions.values().stream().mapToInt(List::size).sum();
   }
 
-  /** A node begins anew: what it cannot use it has to find out again. */
+  /**
+   * Clears the offline marks of a restarted node, which must detect and report unusable logs again.
+   */
   static void forget(Draft draft, int nodeId) {
     draft.image().replicaSets().values().stream()
         .filter(set -> set.offline().contains(nodeId))

@@ -24,10 +24,10 @@ import java.util.Set;
 import org.apache.kafka.common.protocol.Errors;
 import org.pcollections.HashTreePMap;
 
-/** The rules of client quotas (KIP-546), with Kafka's errors. */
+/** Validates and applies changes to client quotas (KIP-546), using Kafka's errors. */
 final class QuotaRules {
 
-  /** The largest value of each quota; those up to a whole number's largest are whole. */
+  /** The maximum of each client quota. Quotas whose maximum fits in a long must be integers. */
   private static final Map<String, Double> OF_CLIENTS =
       Map.of(
           "producer_byte_rate",
@@ -95,7 +95,7 @@ final class QuotaRules {
     }
   }
 
-  /** The quotas that an entity can have. */
+  /** Validates an entity and returns the quotas that it supports, with their maximum values. */
   private static Map<String, Double> quotasOf(QuotaEntity entity) {
     Map<String, Optional<String>> names = entity.names();
     if (names.isEmpty()) {
@@ -119,7 +119,8 @@ final class QuotaRules {
     }
     Optional<String> address = names.getOrDefault(IP, Optional.empty());
     if (address.isPresent() && !IpAddresses.isValid(address.get())) {
-      throw refusal(address.get() + " is not a valid IP address: a quota is not for a name");
+      throw refusal(
+          address.get() + " is not a valid IP address: quotas cannot be set for host names");
     }
     return OF_ADDRESSES;
   }

@@ -23,17 +23,18 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * The rules of reassignments (KIP-455). A partition that moves goes to a detached set, whose
- * replicas are the target and, until the target is in sync, those it leaves. Partitions that one
- * command moves from one set to one target share that set: they arrive together.
+ * Starts and cancels partition reassignments (KIP-455). A reassigned partition moves to a detached
+ * set that contains the target replicas and, until those are in sync, the replicas being removed.
+ * Partitions that one command moves from the same set to the same target share a detached set, and
+ * complete together.
  *
- * <p>That a reassignment is done is noticed by {@link DetachedSets#review}.
+ * <p>{@link DetachedSets#review} completes reassignments.
  */
 final class ReassignmentRules {
 
   private ReassignmentRules() {}
 
-  /** Partitions of one set with one target. */
+  /** The key that groups partitions with the same source set and target replicas. */
   private record Move(int fromSet, List<Integer> target) {}
 
   static Decision<ItemResults<TopicPartition>> alter(
@@ -47,7 +48,7 @@ final class ReassignmentRules {
       TopicPartition partition = reassignment.partition();
       try {
         if (!seen.add(partition)) {
-          throw new Refusal(Errors.INVALID_REQUEST, partition + " is named more than once.");
+          throw new Refusal(Errors.INVALID_REQUEST, partition + " is specified more than once.");
         }
         PartitionImage found = DetachedSets.existing(image, partition);
         ReplicaSetImage set = image.replicaSetOf(found);
@@ -105,12 +106,12 @@ final class ReassignmentRules {
     return target;
   }
 
-  /** Those that had the partition before the reassignment under way, if there is one. */
+  /** Returns the replicas from before the current reassignment, if one is in progress. */
   private static List<Integer> original(ReplicaSetImage set) {
     return set.replicas().stream().filter(node -> !set.addingReplicas().contains(node)).toList();
   }
 
-  /** What is dropped at once must not be all that has the committed records. */
+  /** Checks that at least one of the retained replicas has all committed records. */
   private static void checkEligible(
       ReplicaSetImage set, List<Integer> kept, TopicPartition partition) {
     if (kept.stream().noneMatch(node -> set.isr().contains(node) || set.elr().contains(node))) {
@@ -118,7 +119,7 @@ final class ReassignmentRules {
           Errors.INVALID_REPLICA_ASSIGNMENT,
           "Unable to revert partition assignment for "
               + partition
-              + " because it would require an unclean leader election: in sync are only "
+              + " because it would require an unclean leader election: the ISR is only "
               + set.isr()
               + ".");
     }

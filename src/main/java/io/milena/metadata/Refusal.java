@@ -3,8 +3,8 @@ package io.milena.metadata;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Ends the decision about one item. Never leaves this package: the rules turn it into a reply.
- * Carries no stack trace, as refusing is ordinary.
+ * Rejects one item of a command. The rules convert it to an error reply, so it never leaves this
+ * package. It has no stack trace, because rejections are routine.
  */
 final class Refusal extends RuntimeException {
 

@@ -21,13 +21,14 @@ import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replica sets of a draft, by their list of replicas: partitions of the same list share one.
+ * An index of a draft's shared replica sets by replica list. Partitions with the same replica list
+ * share one set.
  */
 public final class ReplicaSets {
 
   /**
-   * Sets without a partition that are kept, as the next topic will want them. Above that all of
-   * them go: lists given by hand must not pile up.
+   * The maximum number of empty sets that are retained for reuse by new topics. Above it, all empty
+   * sets are removed, so that sets from manual assignments do not accumulate.
    */
   static final int EMPTY_SETS_MAX = 64;
 
@@ -38,24 +39,24 @@ public final class ReplicaSets {
     this.draft = draft;
     for (ReplicaSetImage set : draft.image().replicaSets().values()) {
       if (!set.detached()) {
-        // Two sets of one list cannot arise here; were there two, the older one is taken.
+        // Two shared sets never have the same list. If they did, the older one would be used.
         idsByReplicas.merge(set.replicas(), set.id(), Math::min);
       }
     }
   }
 
-  /** The set of these replicas where partitions are placed; null if there is none. */
+  /** Returns the shared set with these replicas, or null if there is none. */
   @Nullable ReplicaSetImage find(List<Integer> replicas) {
     Integer id = idsByReplicas.get(replicas);
     return id == null ? null : draft.image().replicaSets().get(id);
   }
 
-  /** A set is the one of its replicas from now on: partitions are placed in it. */
+  /** Registers a set as the shared set for its replica list. */
   void attached(ReplicaSetImage set) {
     idsByReplicas.put(set.replicas(), set.id());
   }
 
-  /** The id of the set of these replicas, which is made if there is none. */
+  /** Returns the ID of the shared set with these replicas, creating the set if necessary. */
   int idOf(List<Integer> replicas) {
     Integer id = idsByReplicas.get(replicas);
     if (id == null) {
@@ -70,8 +71,8 @@ public final class ReplicaSets {
   }
 
   /**
-   * The smallest {@code min.insync.replicas} among the topics of each set; absent for sets without
-   * a partition, and where the cluster keeps no eligible replicas. Absent means 1.
+   * Returns the smallest {@code min.insync.replicas} among the topics of each set. Empty sets have
+   * no entry, and the map is empty if the ELR feature is disabled. A missing entry means 1.
    */
   static Map<Integer, Integer> minIsrBySet(MetadataImage image, Map<String, String> nodeConfig) {
     // Before KIP-966 only the last in-sync replica remains eligible.
@@ -81,8 +82,8 @@ public final class ReplicaSets {
   }
 
   /**
-   * After a topic or a configuration changed: ends the eligibility of replicas that the ISR may now
-   * leave behind.
+   * Clears the ELR of each set whose ISR can now commit records without it. Call this after a topic
+   * or a configuration has changed.
    */
   static void reviewEligibility(Draft draft, Map<String, String> nodeConfig) {
     List<ReplicaSetImage> withElr =
@@ -103,9 +104,8 @@ public final class ReplicaSets {
   }
 
   /**
-   * The sets in which every partition is of a topic of which a node has on disk what it
-   * acknowledges ({@code durability=fsync}): by the settings of that very node, in the life that is
-   * meant.
+   * Returns the sets in which the node flushes every partition before it acknowledges records
+   * ({@code durability=fsync}), according to the settings of the given registration.
    */
   static Set<Integer> durableSets(MetadataImage image, NodeImage node) {
     Set<Integer> durable = new HashSet<>(image.replicaSets().keySet());
@@ -117,17 +117,17 @@ public final class ReplicaSets {
     return durable;
   }
 
-  /** How many partitions are in the set. */
+  /** Returns the number of partitions in the set. */
   static int size(MetadataImage image, int setId) {
     return image.topics().partitionsBySet().getOrDefault(setId, 0);
   }
 
-  /** Whether no partition is in the set. */
+  /** Returns whether the set has no partitions. */
   static boolean isEmpty(MetadataImage image, int setId) {
     return !image.topics().partitionsBySet().containsKey(setId);
   }
 
-  /** The partitions of a set, by topic. */
+  /** Returns the partitions of a set, grouped by topic ID. */
   static Map<Uuid, List<Integer>> partitionsOf(MetadataImage image, int setId) {
     Map<Uuid, List<Integer>> partitions = new TreeMap<>();
     for (TopicImage topic : image.topicsById().values()) {
@@ -140,7 +140,10 @@ public final class ReplicaSets {
     return partitions;
   }
 
-  /** After topics were deleted: removes the sets without a partition, if there are many. */
+  /**
+   * Removes empty detached sets after a topic deletion, and all empty sets if there are more than
+   * {@link #EMPTY_SETS_MAX}.
+   */
   static void removeEmpty(Draft draft) {
     Map<Integer, ReplicaSetImage> empty = new TreeMap<>(draft.image().replicaSets());
     empty.keySet().removeAll(draft.image().topics().partitionsBySet().keySet());

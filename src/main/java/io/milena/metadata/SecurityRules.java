@@ -26,7 +26,10 @@ import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.Resource;
 import org.apache.kafka.common.resource.ResourceType;
 
-/** The rules of ACLs, SCRAM credentials and delegation tokens, with Kafka's errors. */
+/**
+ * Validates and applies changes to ACLs, SCRAM credentials and delegation tokens, using Kafka's
+ * errors.
+ */
 final class SecurityRules {
 
   private static final int ITERATIONS_MIN = 4096;
@@ -130,7 +133,10 @@ final class SecurityRules {
     return draft.decided(new MetadataReply.AclsDeleted(results));
   }
 
-  /** Kafka refuses a request with two mechanisms of one user, which its documentation shows. */
+  /**
+   * Alters SCRAM credentials. One request may change two mechanisms of the same user, which Kafka
+   * rejects although its documentation shows such a request.
+   */
   static Decision<MetadataReply.ItemResults<String>> alterUsers(
       MetadataImage image, MetadataCommand.AlterScramCredentials command) {
     Map<String, List<ScramChange>> byUser = new LinkedHashMap<>();
@@ -205,14 +211,17 @@ final class SecurityRules {
       return draft.decided(
           new MetadataReply.Done(
               Errors.POLICY_VIOLATION,
-              "A user may have asked for %d tokens, each with %d characters of names"
+              "Delegation token limit exceeded: a user may request at most %d tokens, each with at most %d characters of owner and renewer names"
                   .formatted(TOKENS_MAX, TOKEN_NAMES_MAX)));
     }
     add(draft, new SecurityRecord.DelegationTokenSet(command.token()));
     return draft.decided(new MetadataReply.Done(Errors.NONE, ""));
   }
 
-  /** A token takes no right, and stays in the heap of every node. */
+  /**
+   * Returns whether a new token exceeds the limits. They exist because creating a token requires no
+   * permission, and every node holds all tokens on its heap.
+   */
   private static boolean isTooMuch(MetadataImage image, DelegationToken token) {
     return token.owner().toString().length() + token.renewers().toString().length()
             > TOKEN_NAMES_MAX
@@ -228,7 +237,8 @@ final class SecurityRules {
     DelegationToken token = image.security().delegationTokens().get(command.id());
     if (token == null) {
       return draft.decided(
-          new MetadataReply.Done(Errors.DELEGATION_TOKEN_NOT_FOUND, "There is no such token"));
+          new MetadataReply.Done(
+              Errors.DELEGATION_TOKEN_NOT_FOUND, "The delegation token does not exist"));
     }
     add(
         draft,

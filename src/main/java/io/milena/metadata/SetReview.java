@@ -9,10 +9,10 @@ import io.milena.metadata.placement.InternalTopicReplicas;
 import java.util.List;
 
 /**
- * What follows from a decision for the replica sets, whichever rule made it: as soon as the facts
- * allow it, partitions without a leader get one where their topic accepts the loss, reassignments
- * end, detached partitions are brought back, and the cluster's own topics get the replicas that
- * they lack. All of it is part of the same decision.
+ * Adds the follow-up changes that any decision may enable for the replica sets. It elects unclean
+ * leaders where the topic allows it, completes reassignments, merges detached partitions back, and
+ * adds missing replicas to internal topics. These changes are committed as part of the same
+ * decision.
  */
 final class SetReview {
 

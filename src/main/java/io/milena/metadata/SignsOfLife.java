@@ -5,23 +5,23 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Which nodes are at work, as seen by what they say to this one besides the metadata group's
- * messages: those take many steps, and may come a second late from a process that is loading its
- * code on a busy machine. Any thread.
+ * Tracks which nodes are active, based on their traffic other than metadata quorum messages. Quorum
+ * messages pass through many stages, and may arrive a second late from a process that is still
+ * loading classes on a busy machine. This class is thread-safe.
  */
 public final class SignsOfLife {
 
   private final Set<Integer> nodes = ConcurrentHashMap.newKeySet();
 
-  /** A node has said something. */
+  /** Records activity of a node. */
   public void see(int nodeId) {
-    // Replication sees the same few nodes all the time: most calls only read.
+    // Replication reports the same few nodes constantly, so most calls avoid the write.
     if (!nodes.contains(nodeId)) {
       nodes.add(nodeId);
     }
   }
 
-  /** Takes the nodes that were seen since the last call. */
+  /** Returns and clears the nodes that were active since the previous call. */
   public Set<Integer> take() {
     Set<Integer> taken = new HashSet<>(nodes);
     nodes.removeAll(taken);

@@ -6,12 +6,11 @@ import org.apache.kafka.common.internals.Topic;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Topics whose names differ only in dots and underscores: Kafka has one of them at most, as its
- * metrics have the same name for both. Of one command.
+ * Detects topic names that differ only in dots and underscores. Kafka allows only one such topic,
+ * because their metric names would collide. An instance serves one command.
  *
- * <p>The names that a topic rules out are two to the power of its dots and underscores, and are
- * looked up. Only where a command takes more look-ups than there are topics all of these are gone
- * through, once.
+ * <p>A name with n dots and underscores has 2^n variants, which are looked up individually. If a
+ * command would need more lookups than there are topics, all topics are indexed once instead.
  */
 final class SimilarNames {
 
@@ -21,9 +20,9 @@ final class SimilarNames {
   private @Nullable Map<String, String> byUnified;
 
   /**
-   * The topic whose name is too similar to that of a new one, or null.
+   * Returns the existing topic that collides with a new name, or null.
    *
-   * @param topics those there are, by name
+   * @param topics the existing topics by name
    */
   @Nullable String find(String name, Map<String, ?> topics) {
     long ruledOut = 1L << Math.min(62, name.chars().filter(SimilarNames::isAlike).count());
@@ -45,14 +44,14 @@ final class SimilarNames {
     return all.get(Topic.unifyCollisionChars(name));
   }
 
-  /** The command makes this topic. */
+  /** Records a topic that the current command creates. */
   void add(String name) {
     if (byUnified != null) {
       byUnified.put(Topic.unifyCollisionChars(name), name);
     }
   }
 
-  /** Tries both characters at each place from one on. */
+  /** Tries both characters at every dot or underscore from index {@code from} onward. */
   private static @Nullable String find(char[] name, int from, Map<String, ?> topics) {
     int place = from;
     while (place < name.length && !isAlike(name[place])) {

@@ -31,12 +31,12 @@ import org.apache.kafka.common.errors.InvalidTopicException;
 import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.protocol.Errors;
 
-/** The rules of topics and their partitions, with Kafka's error codes and messages. */
+/** Creates and deletes topics and adds partitions, using Kafka's error codes and messages. */
 final class TopicRules {
 
   /**
-   * Partitions one command may make (as Kafka): the records of a command are one entry of the log,
-   * so this bounds the entry to some tens of kilobytes.
+   * The maximum number of partitions that one command may create, as in Kafka. A command's records
+   * form one log entry, so this limits the entry to tens of kilobytes.
    */
   static final int NEW_PARTITIONS_MAX = 10_000;
 
@@ -186,7 +186,10 @@ final class TopicRules {
         created.replicationFactor());
   }
 
-  /** The creations of one command: they count together against the bound. */
+  /**
+   * The state of one command's topic and partition creations, which share the limit on new
+   * partitions.
+   */
   private static final class Creation {
     private final Draft draft;
     private final DecisionContext context;
@@ -214,7 +217,7 @@ final class TopicRules {
       }
       List<List<Integer>> lists = topic.assignments().isEmpty() ? automatic(topic) : byHand(topic);
       admit(lists.size());
-      if (!topic.internal()) { // Without the cluster's own nothing else works; they are few.
+      if (!topic.internal()) { // Internal topics are few and essential.
         Assignments.requireRoom(room, lists);
       }
       List<Integer> sets = setsOf(lists);
@@ -286,7 +289,7 @@ final class TopicRules {
       if (name.equals(Topic.CLUSTER_METADATA_TOPIC_NAME)) {
         throw new Refusal(
             Errors.INVALID_TOPIC_EXCEPTION,
-            "The name " + name + " is reserved: the metadata group keeps its log under it.");
+            "The name " + name + " is reserved for the metadata log.");
       }
       if (draft.image().topic(name) != null) {
         throw new Refusal(Errors.TOPIC_ALREADY_EXISTS, "Topic '" + name + "' already exists.");
@@ -335,7 +338,7 @@ final class TopicRules {
           topic.replicationFactor() == -1
               ? nodeNumber("default.replication.factor")
               : topic.replicationFactor();
-      // Checked before lists are made, so that a huge count costs nothing.
+      // Check before the replica lists are built, so that a huge count allocates nothing.
       if (partitions > NEW_PARTITIONS_MAX) {
         throw tooMany();
       }
@@ -347,7 +350,7 @@ final class TopicRules {
       return place(begin, partitions, replicationFactor);
     }
 
-    /** Nodes that have no room are left out, as long as there are enough others. */
+    /** Assigns replicas, skipping nodes without capacity as long as enough other nodes remain. */
     private List<List<Integer>> place(int start, int partitions, int replicationFactor) {
       Placement tried = placement;
       while (true) {
@@ -393,7 +396,7 @@ final class TopicRules {
     private int nodeNumber(String name) {
       String value = nodeConfig.get(name);
       if (value == null) {
-        throw new IllegalStateException("node config " + name + " has no default");
+        throw new IllegalStateException("Node config " + name + " has no default");
       }
       return Integer.parseInt(value.trim());
     }
@@ -410,7 +413,7 @@ final class TopicRules {
           Errors.POLICY_VIOLATION,
           "Excessively large number of partitions per request: at most "
               + NEW_PARTITIONS_MAX
-              + " can be made at once.");
+              + " can be created at once.");
     }
 
     private List<Integer> setsOf(List<List<Integer>> lists) {
@@ -418,7 +421,8 @@ final class TopicRules {
       for (List<Integer> replicas : lists) {
         ReplicaSetImage present = draft.replicaSets().find(replicas);
         if (present != null && grown.add(present.id())) {
-          // Whom the leader found in sync without these partitions may lack their records.
+          // A replica that the leader has proposed for the ISR may lack the new partitions'
+          // records.
           ReplicaSetImage next = Leadership.withMorePartitions(present);
           if (!next.equals(present)) {
             draft.add(new MetadataRecord.ReplicaSetChanged(next));

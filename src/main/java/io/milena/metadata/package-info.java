@@ -1,6 +1,6 @@
 /**
- * The rules of the metadata group: {@link io.milena.metadata.MetadataCore} decides commands against
- * an image, a class of rules for each kind of fact.
+ * The state machine of the metadata quorum. {@link io.milena.metadata.MetadataCore} decides
+ * commands against an image, delegating to one rules class for each kind of metadata.
  */
 @NullMarked
 package io.milena.metadata;

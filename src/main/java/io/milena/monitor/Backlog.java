@@ -4,16 +4,17 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a group has not read of a partition, as its leader knows it.
+ * The records that a group has not yet consumed from a partition, as reported by the partition's
+ * leader.
  *
- * @param records from the committed offset to the high watermark; 0 if only transaction markers are
- *     left
- * @param oldestMs when the oldest batch of these was written, in milliseconds since 1970, or {@link
- *     #NONE}
+ * @param records the number of offsets from the committed offset to the high watermark; 0 if only
+ *     transaction markers remain
+ * @param oldestMs the timestamp of the oldest unconsumed batch in milliseconds since the epoch, or
+ *     {@link #NONE}
  */
 public record Backlog(long records, long oldestMs) {
 
-  /** In place of a time: there is no such batch. */
+  /** The timestamp that means that there is no such batch. */
   public static final long NONE = -1;
 
   private static final int MARKERS_MAX = 64;
@@ -27,9 +28,9 @@ public record Backlog(long records, long oldestMs) {
   }
 
   /**
-   * Whose backlog is asked for.
+   * A group's position in a partition, for which the backlog is requested.
    *
-   * @param committed offset that a group reads next
+   * @param committed the offset that the group reads next
    */
   public record Place(TopicPartition partition, long committed) {}
 

@@ -9,16 +9,16 @@ import java.util.Map;
 import java.util.function.Function;
 
 /**
- * When this node saw nodes come and go, and the leaders and in-sync replicas of sets change: the
- * metadata has no times. What was so before the node started is as old as the node. Times are
- * milliseconds since 1970. Immutable.
+ * The times at which this node observed changes to the fencing of nodes, and to the leaders and
+ * ISRs of replica sets. The metadata itself has no timestamps, so state that predates this node is
+ * dated to its start. Times are in milliseconds since the epoch. Instances are immutable.
  */
 public record ChangeTimes(
     MetadataImage image, Map<Integer, Long> byNode, Map<Integer, Long> byReplicaSet) {
 
   public static final ChangeTimes NONE = new ChangeTimes(MetadataImage.EMPTY, Map.of(), Map.of());
 
-  /** With what a newer image says. */
+  /** Returns the times updated with the changes in a newer image. */
   public ChangeTimes next(MetadataImage next, long nowMs) {
     return new ChangeTimes(
         next,

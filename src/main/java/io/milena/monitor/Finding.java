@@ -5,13 +5,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Something that does not advance, or is in danger, in words for people.
+ * A human-readable description of something that is stalled or at risk.
  *
- * @param names of the nodes, topics or groups that it is about, of which there may be thousands
- * @param title what is the matter, in a few words
- * @param cause why, in a sentence
- * @param remedy what to do; empty where the cause says it. Commands and settings are in `backticks`
- * @param sinceMs in milliseconds since 1970; null where only those know who see it begin
+ * @param names the names of the affected nodes, topics or groups, of which there may be thousands
+ * @param title a short summary of the problem
+ * @param cause a sentence that explains the cause
+ * @param remedy the recommended action, or empty if the cause includes it; commands and settings
+ *     are in `backticks`
+ * @param sinceMs when the problem began, in milliseconds since the epoch; null if that can be known
+ *     only by observing its start
  */
 public record Finding(
     Severity severity,
@@ -22,37 +24,37 @@ public record Finding(
     String remedy,
     @Nullable Long sinceMs) {
 
-  /** The worst first. */
+  /** Orders findings from most to least severe. */
   public static final Comparator<Finding> ORDER =
       Comparator.comparing(Finding::severity)
           .thenComparing(Finding::about)
           .thenComparing(Finding::title);
 
-  /** From the worst to the mildest. */
+  /** The severities, from highest to lowest. */
   public enum Severity {
-    /** Clients cannot do their work. */
+    /** Clients cannot make progress. */
     CRITICAL,
-    /** They go on, but are behind, or one more fault stops them. */
+    /** Clients are working but lagging, or one more failure would stop them. */
     WARNING,
-    /** May well be meant so. */
+    /** The situation may be intentional. */
     NOTE
   }
 
-  /** Causes come before their effects. */
+  /** The subject of a finding, ordered so that causes come before their effects. */
   public enum About {
     NODE,
     TOPIC,
     GROUP
   }
 
-  /** The same, with a time. */
+  /** Returns a copy with the given start time. */
   public Finding since(long otherSinceMs) {
     return new Finding(severity, about, names, title, cause, remedy, otherSinceMs);
   }
 
-  /** "1 record", "1,204 records". */
+  /** Formats a count with its noun, such as "1 record" or "1,204 records". */
   static String count(long count, String noun) {
-    // Not by String.format, which would be most of the cost of 10,000 findings.
+    // String.format would dominate the cost of building 10,000 findings.
     StringBuilder digits = new StringBuilder().append(count);
     for (int at = digits.length() - 3; at > 0; at -= 3) {
       digits.insert(at, ',');
@@ -60,7 +62,7 @@ public record Finding(
     return digits + " " + noun + (count == 1 ? "" : "s");
   }
 
-  /** With a capital and a full stop. */
+  /** Capitalizes a clause and appends a period. */
   static String sentence(String words) {
     return words.startsWith("acks=")
         ? words + "."

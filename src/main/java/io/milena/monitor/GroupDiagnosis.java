@@ -20,21 +20,27 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Why a group rebalances or stands still.
+ * Explains why a consumer group is rebalancing or stalled.
  *
- * @param standstills since when groups are where they are
- * @param backlogs what lies before some places; those that cannot be told are left out
+ * @param standstills tracks how long each group has been at its committed offsets
+ * @param backlogs looks up the backlog at each position, and omits those that are unknown
  */
 public record GroupDiagnosis(
     Survey survey, Standstills standstills, Function<List<Place>, Map<Place, Backlog>> backlogs) {
 
-  /** Members hear of a rebalance by their next heartbeat, which is due within 3 s. */
+  /**
+   * The duration after which a rebalance is slow. Members learn of a rebalance from their next
+   * heartbeat, which is due within 3 seconds.
+   */
   static final long SLOW_REBALANCE_MS = 10_000;
 
-  /** Twice as long as Kafka Streams waits between commits, the slowest of the usual clients. */
+  /**
+   * The time without progress after which a group is stalled. This is twice the commit interval of
+   * Kafka Streams, which has the longest among common clients.
+   */
   static final long STANDS_STILL_MS = 60_000;
 
-  /** As many rebalances as a group remembers, within this time, are too many. */
+  /** A group rebalances too often if its entire rebalance history falls within this period. */
   static final long RESTLESS_MS = 300_000;
 
   /** Returns the most urgent problem of a group in some topics, if it has one. */
@@ -56,17 +62,17 @@ public record GroupDiagnosis(
     return finding(
         Severity.CRITICAL,
         group,
-        "waits in a rebalance",
-        "It began as %s, and waits for %s%s to %s."
+        "is stuck in a rebalance",
+        "The rebalance began because %s, and is waiting for %s%s to %s."
             .formatted(
                 group.rebalances().getFirst().what(),
                 awaited.getFirst().name(),
                 andMore(awaited.size()),
                 group.state() == GroupState.PREPARING_REBALANCE
-                    ? "join again"
+                    ? "rejoin"
                     : "assign the partitions"),
-        "A member does that at its next poll: see what it is busy with, or stop it. After"
-            + " `max.poll.interval.ms` the others go on without it.",
+        "A member does that in its next poll. Check what is blocking it, or stop it. After"
+            + " `max.poll.interval.ms`, the group continues without it.",
         group.sinceMs());
   }
 
@@ -80,9 +86,9 @@ public record GroupDiagnosis(
     return finding(
         Severity.WARNING,
         group,
-        "rebalances again and again",
-        "The last time, %s.".formatted(causes.getFirst().what()),
-        "Where members restart, give each a `group.instance.id`; where they are slow, lower"
+        "is rebalancing repeatedly",
+        "The latest rebalance began because %s.".formatted(causes.getFirst().what()),
+        "If members are restarting, give each a `group.instance.id`. If they are slow, lower"
             + " `max.poll.records` or raise `max.poll.interval.ms`.",
         causes.getLast().atMs());
   }
@@ -100,7 +106,7 @@ public record GroupDiagnosis(
                 readers.containsKey(place.partition())
                     && since.getOrDefault(place, Long.MAX_VALUE) <= longAgoMs)
             .toList();
-    // An offset may be old and the record behind it new: then nobody is late.
+    // An old offset does not indicate a stall if the next record is recent.
     List<Map.Entry<Place, Backlog>> stuck =
         backlogs.apply(suspects).entrySet().stream()
             .filter(each ->
@@ -114,27 +120,27 @@ public record GroupDiagnosis(
     Place place = stuck.getFirst().getKey();
     NodeReport.Partition led = Objects.requireNonNull(led(place));
     long sinceMs = Math.max(since.getOrDefault(place, 0L), stuck.getFirst().getValue().oldestMs());
-    String title = "stands still in " + place.partition() + andMore(stuck.size());
+    String title = "is stalled in " + place.partition() + andMore(stuck.size());
     if (place.committed() >= led.lastStableOffset()) {
       return finding(
           Severity.WARNING,
           group,
           title,
           "A transaction that began at offset %d is still open.".formatted(led.lastStableOffset()),
-          "`bin/milena cluster` says whose it is.",
+          "Run `bin/milena cluster` to find the transaction's producer.",
           sinceMs);
     }
     return finding(
         Severity.WARNING,
         group,
         title,
-        "Its member %s lives, but commits nothing beyond offset %d, with %s waiting."
+        "Member %s is alive, but has not committed beyond offset %d, with %s waiting."
             .formatted(
                 Objects.requireNonNull(readers.get(place.partition())).name(),
                 place.committed(),
                 Finding.count(led.lag(place.committed()), "record")),
-        "See that member's log, and the record at this offset; to skip it, stop the members and"
-            + " reset the offset.",
+        "Check that member's log and the record at this offset. To skip the record, stop the"
+            + " members and reset the offset.",
         sinceMs);
   }
 
@@ -146,17 +152,20 @@ public record GroupDiagnosis(
             group.readers().containsKey(place.partition()) ? Severity.WARNING : Severity.NOTE,
             group,
             "has missed records of " + place.partition(),
-            "It is at offset %d, and all before %d were deleted."
+            "Its committed offset is %d, but all records before offset %d have been deleted."
                 .formatted(place.committed(), led.logStartOffset()),
-            "Its members go on as `auto.offset.reset` says. Raise `retention.ms` of the topic, or"
-                + " read faster.",
+            "Its members resume where `auto.offset.reset` specifies. Raise the topic's"
+                + " `retention.ms`, or consume faster.",
             lastCommitMs(group));
       }
     }
     return Optional.empty();
   }
 
-  /** A group that never has members, as Flink's, goes on all the same while it commits. */
+  /**
+   * Reports a group that has lag but no members. A group that never has members, such as Flink's,
+   * counts as active while it commits offsets.
+   */
   private Optional<Finding> deserted(GroupStatus group, Predicate<String> topics) {
     long lastCommitMs = lastCommitMs(group);
     boolean mayGoOn =
@@ -179,7 +188,7 @@ public record GroupDiagnosis(
         Severity.NOTE,
         group,
         "has no members",
-        "Nobody reads its "
+        "No consumer is reading its "
             + Finding.count(lag, "waiting record")
             + (group.rebalances().isEmpty()
                 ? "."
@@ -202,7 +211,7 @@ public record GroupDiagnosis(
     if (unknown.isEmpty()) {
       return Optional.empty();
     }
-    // A group that has just started, or that never commits, is not necessarily in trouble.
+    // A group that has just started, or that never commits, may be healthy.
     boolean isOverdue =
         group.state() == GroupState.STABLE
             && !group.offsets().isEmpty()
@@ -221,7 +230,7 @@ public record GroupDiagnosis(
         group.sinceMs());
   }
 
-  /** Where a group is, in each partition for which it has committed. */
+  /** Returns the group's position in each partition for which it has a committed offset. */
   public static Stream<Place> places(GroupStatus group) {
     List<Place> places = new ArrayList<>();
     group

@@ -6,15 +6,15 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * What one node or several do: cores that are busy, records and bytes a second.
+ * The load of one or more nodes: busy CPU cores, and records and bytes per second.
  *
- * @param logBytes that their replicas have on disks
+ * @param logBytes the size of their replicas on disk
  */
 public record Load(double cores, double recordsIn, double bytesIn, double bytesOut, long logBytes) {
 
   public static final Load NONE = new Load(0, 0, 0, 0, 0);
 
-  /** Of both together. */
+  /** Returns the sum of both loads. */
   public Load plus(Load other) {
     return new Load(
         cores + other.cores,
@@ -25,10 +25,11 @@ public record Load(double cores, double recordsIn, double bytesIn, double bytesO
   }
 
   /**
-   * Adds up what nodes have sampled, each at times of its own.
+   * Sums the histories of several nodes, whose samples were taken at different times.
    *
-   * @param histories of each node, the oldest sample first
-   * @return by multiples of {@link Sample#STEP_MS}, up to the last that all nodes have passed
+   * @param histories the samples of each node, oldest first
+   * @return the total load at each multiple of {@link Sample#STEP_MS}, up to the latest time that
+   *     all nodes have sampled
    */
   public static SortedMap<Long, Load> overTime(Collection<List<Sample>> histories) {
     long endMs =

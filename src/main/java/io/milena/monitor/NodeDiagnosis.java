@@ -8,14 +8,14 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Why nodes do not serve, or soon will not. */
+/** Explains why nodes are unavailable or at risk of becoming so. */
 public final class NodeDiagnosis {
 
   private static final int FREE_PERCENT_MIN = 10;
 
   private NodeDiagnosis() {}
 
-  /** Of all that are registered. */
+  /** Returns the findings for all registered nodes. */
   public static List<Finding> of(Survey survey, ChangeTimes times) {
     List<Finding> found = new ArrayList<>();
     for (NodeImage node : survey.image().nodes().values()) {
@@ -26,19 +26,20 @@ public final class NodeDiagnosis {
             finding(
                 Severity.WARNING,
                 id,
-                "does not serve",
-                "It is fenced: stopped, cut off from the others, or still starting.",
-                "Start it again, or see its log; if it is gone for good, move its partitions to"
-                    + " other nodes.",
+                "is unavailable",
+                "It is fenced: stopped, unreachable from the other nodes, or still starting.",
+                "Restart it or check its log. If it has been removed permanently, reassign its"
+                    + " partitions to other nodes.",
                 times.byNode().get(id)));
       } else if (report == null) {
         found.add(
             finding(
                 Severity.WARNING,
                 id,
-                "does not answer",
-                "It counts as serving, but has not told its figures, which are missing here.",
-                "See whether it runs and can be reached, and what its log says.",
+                "does not respond",
+                "It is registered as live, but has not reported its metrics, so they are missing"
+                    + " here.",
+                "Check that it is running and reachable, and check its log.",
                 null));
       } else {
         report.disks().forEach(disk -> of(id, disk).ifPresent(found::add));
@@ -47,15 +48,15 @@ public final class NodeDiagnosis {
     return found;
   }
 
-  /** Of the node that is asked, when it has no word of the metadata group. */
+  /** Returns the finding for the local node when it has lost contact with the metadata quorum. */
   public static Finding cutOff(int node) {
     return finding(
         Severity.CRITICAL,
         node,
-        "has lost the metadata group",
-        "It reaches no majority of the voters: leaders and topics cannot change, and what it shows"
-            + " may be out of date.",
-        "Start the nodes that are down, or mend the network between them.",
+        "has lost contact with the metadata quorum",
+        "It cannot reach a majority of the voters. Leaders and topics cannot change, and the"
+            + " information shown here may be stale.",
+        "Start the nodes that are down, or repair the network between them.",
         null);
   }
 
@@ -67,7 +68,7 @@ public final class NodeDiagnosis {
               node,
               "has lost a disk",
               "It cannot use %s, and the replicas there are offline.".formatted(disk.path()),
-              "Mend or replace the disk, then restart the node.",
+              "Repair or replace the disk, then restart the node.",
               null));
     }
     if (disk.usableBytes() < disk.totalBytes() / 100 * FREE_PERCENT_MIN) {
@@ -75,7 +76,7 @@ public final class NodeDiagnosis {
           finding(
               Severity.WARNING,
               node,
-              "is running out of disk",
+              "is running out of disk space",
               "Less than %d %% of the volume of %s is free."
                   .formatted(FREE_PERCENT_MIN, disk.path()),
               "Free some space, or lower `retention.ms` or `retention.bytes` of the largest"

@@ -4,12 +4,12 @@ import io.milena.group.GroupStatus;
 import java.util.List;
 
 /**
- * What only one node knows, as it tells the node at which somebody looks at the cluster.
+ * The local state that a node reports to the node that is collecting a cluster overview.
  *
- * @param history its samples of the last hour, the oldest first
- * @param partitions that it leads
- * @param groups that it coordinates
- * @param isLoadingGroups whether some of these are missing yet
+ * @param history the node's samples from the last hour, oldest first
+ * @param partitions the partitions that it leads
+ * @param groups the groups that it coordinates
+ * @param isLoadingGroups whether some of its groups are still loading, and therefore missing
  */
 public record NodeReport(
     Machine machine,
@@ -22,9 +22,11 @@ public record NodeReport(
     boolean isLoadingGroups) {
 
   /**
-   * @param startedMs when the node started, in milliseconds since 1970
-   * @param connections at its Kafka listeners
-   * @param isWithoutSpace whether appends to any of its replicas find no space
+   * The state of the node's process.
+   *
+   * @param startedMs when the node started, in milliseconds since the epoch
+   * @param connections the number of connections to its Kafka listeners
+   * @param isWithoutSpace whether appends to any of its replicas are failing because a disk is full
    */
   public record Machine(
       long startedMs,
@@ -34,10 +36,12 @@ public record NodeReport(
       long connections,
       boolean isWithoutSpace) {}
 
-  /** A log directory, with the sizes of its volume unless it has failed. */
+  /** A log directory. The sizes are those of its volume, and are unavailable if it has failed. */
   public record Disk(String path, boolean hasFailed, long totalBytes, long usableBytes) {}
 
-  /** A partition at its leader; all offsets but the first are exclusive ends. */
+  /**
+   * The state of a partition on its leader. All offsets except the log start offset are exclusive.
+   */
   public record Partition(
       String topic,
       int partition,
@@ -47,7 +51,7 @@ public record NodeReport(
       long logEndOffset,
       long sizeBytes) {
 
-    /** How many offsets a reader has before it that reads this one next. */
+    /** Returns the lag of a consumer whose next offset is {@code committed}. */
     public long lag(long committed) {
       return Math.max(0, highWatermark - Math.max(committed, logStartOffset));
     }

@@ -17,9 +17,9 @@ import java.util.TreeMap;
 import org.apache.kafka.common.Uuid;
 
 /**
- * A {@link NodeReport} as the answer to NODE_REPORT, version 0: the components of each record in
- * their order, as {@link BytesWriter} writes them. Of a committed offset only the offset and its
- * time are told.
+ * Encodes a {@link NodeReport} as the NODE_REPORT response, version 0. The components of each
+ * record are written in order with {@link BytesWriter}. A committed offset is reduced to its offset
+ * and commit time.
  */
 public final class NodeReportCodec {
 
@@ -126,10 +126,12 @@ public final class NodeReportCodec {
   }
 
   /**
-   * @throws io.milena.common.UnreadableBytesException where the bytes are something else
+   * Decodes the output of {@link #encode}.
+   *
+   * @throws io.milena.common.UnreadableBytesException if the bytes are malformed
    */
   public static NodeReport decode(byte[] bytes) {
-    BytesReader in = new BytesReader(bytes, "the report of a node");
+    BytesReader in = new BytesReader(bytes, "node report");
     return in.whole(() ->
         new NodeReport(
             new Machine(in.number(), in.int32(), in.number(), in.number(), in.number(), in.bool()),
@@ -156,7 +158,7 @@ public final class NodeReportCodec {
       return new Traffic.User(
           in.string(), in.bool(), in.string(), in.string(), InetAddress.getByAddress(in.bytes()));
     } catch (UnknownHostException _) {
-      throw in.damaged("has an address of neither 4 nor 16 bytes");
+      throw in.damaged("has an IP address that is neither 4 nor 16 bytes long");
     }
   }
 

@@ -27,15 +27,15 @@ import org.apache.kafka.common.config.TopicConfig;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Why partitions do not advance, or are not safe.
+ * Explains why partitions are stalled or at risk.
  *
- * @param staticConfig of the node that asks, for what no topic sets
- * @param hindrances what the nodes themselves say of their replicas
+ * @param staticConfig the local node's static configuration, which provides the topic defaults
+ * @param hindrances the stall reasons that the nodes have reported for their replicas
  */
 public record PartitionDiagnosis(
     MetadataImage image, Map<String, String> staticConfig, List<Hindrance> hindrances) {
 
-  /** What is wrong with these topics, the worst first. */
+  /** Returns the problems of the given topics, most severe first. */
   public List<Trouble> troubles(Collection<TopicImage> topics) {
     if (hindrances.isEmpty()
         && image.replicaSets().values().stream().allMatch(PartitionDiagnosis::isWhole)) {
@@ -72,7 +72,10 @@ public record PartitionDiagnosis(
     return value == null ? 1 : Integer.parseInt(value);
   }
 
-  /** The same in words. What has one cause is one finding, however many topics suffer from it. */
+  /**
+   * Returns the problems as findings. Problems with the same cause form one finding, however many
+   * topics they affect.
+   */
   public List<Finding> findings(Collection<TopicImage> topics, ChangeTimes times) {
     return troubles(topics).stream()
         .collect(Collectors.groupingBy(Trouble::reason, LinkedHashMap::new, Collectors.toList()))
@@ -109,10 +112,11 @@ public record PartitionDiagnosis(
         switch (first.kind()) {
           case NO_LEADER, DISK_FULL -> "";
           case BELOW_MIN_IN_SYNC ->
-              "Bring the missing nodes back, or lower `min.insync.replicas` and risk more.";
-          case HELD_BACK -> "Look at that node's disk, network and log.";
+              "Restart the missing nodes, or lower `min.insync.replicas` at the cost of"
+                  + " durability.";
+          case HELD_BACK -> "Check that node's disk, network and log.";
           case UNDER_REPLICATED ->
-              "A node that runs catches up by itself; start one that does not.";
+              "A running node catches up automatically. Start any node that is down.";
         };
     return new Finding(
         first.kind() == Trouble.Kind.UNDER_REPLICATED ? Severity.WARNING : Severity.CRITICAL,
@@ -127,7 +131,7 @@ public record PartitionDiagnosis(
   private @Nullable Long sinceMs(Trouble trouble, ChangeTimes times) {
     TopicImage topic = Objects.requireNonNull(image.topic(trouble.topic()));
     return switch (trouble.kind()) {
-      case DISK_FULL, HELD_BACK -> null; // The metadata knows nothing of these.
+      case DISK_FULL, HELD_BACK -> null; // The metadata does not record these.
       case NO_LEADER, BELOW_MIN_IN_SYNC, UNDER_REPLICATED ->
           times
               .byReplicaSet()
@@ -135,18 +139,18 @@ public record PartitionDiagnosis(
     };
   }
 
-  /** Of a transaction that readers wait for. */
+  /** Returns the finding for an open transaction that is blocking consumers. */
   public static Finding finding(LongTransaction transaction) {
     return new Finding(
         transaction.isHanging() ? Severity.CRITICAL : Severity.WARNING,
         About.TOPIC,
         transaction.partitions().stream().map(TopicPartition::topic).distinct().toList(),
-        "Readers wait for an open transaction",
+        "Consumers are waiting for an open transaction",
         Finding.sentence(transaction.reason()),
         transaction.isHanging()
             ? ""
-            : "See why that producer does not commit; starting it anew aborts the transaction at"
-                + " once.",
+            : "Check why that producer does not commit. Restarting it aborts the transaction"
+                + " immediately.",
         transaction.sinceMs());
   }
 }

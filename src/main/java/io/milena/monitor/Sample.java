@@ -1,22 +1,23 @@
 package io.milena.monitor;
 
 /**
- * A node's counters at one moment, all since its start.
+ * A node's counters at one point in time, accumulated since the node started.
  *
- * @param atMs in milliseconds since 1970
- * @param cpuMs that its process has used
- * @param logBytes no counter: what its replicas have on its disks
+ * @param atMs the time of the sample, in milliseconds since the epoch
+ * @param cpuMs the CPU time that the process has used
+ * @param logBytes the current size of the node's replicas on disk, which is a gauge rather than a
+ *     counter
  */
 public record Sample(
     long atMs, long cpuMs, long recordsIn, long bytesIn, long bytesOut, long logBytes) {
 
-  /** From one sample that a node keeps to the next. */
+  /** The interval between the samples that a node retains. */
   public static final long STEP_MS = 10_000;
 
-  /** How many it keeps: an hour. */
+  /** The number of samples that a node retains, which covers one hour. */
   public static final int KEPT = 361;
 
-  /** What happened since an earlier sample of the same node. */
+  /** Returns the average load since an earlier sample of the same node. */
   public Load since(Sample before) {
     long ms = atMs - before.atMs;
     return new Load(
@@ -27,7 +28,10 @@ public record Sample(
         logBytes);
   }
 
-  /** To a tenth. 0 where a counter began anew, or a clock was set back. */
+  /**
+   * Returns a rate rounded to one decimal place, or 0 if a counter was reset or the clock moved
+   * backwards.
+   */
   static double perSecond(long count, long ms) {
     return count <= 0 || ms <= 0 ? 0 : Math.round(count * 10_000.0 / ms) / 10.0;
   }

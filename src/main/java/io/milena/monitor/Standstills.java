@@ -8,9 +8,9 @@ import java.util.Map;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * Since when stable groups are at the offsets behind which records wait. The time of a commit does
- * not say it, as clients commit the same offset again and again: so it is carried from survey to
- * survey. Immutable.
+ * Tracks how long each stable group has been at a committed offset that has lag. The commit
+ * timestamp does not show this, because clients commit the same offset repeatedly, so the time is
+ * carried over from one cluster snapshot to the next. Instances are immutable.
  */
 public final class Standstills {
 
@@ -22,7 +22,7 @@ public final class Standstills {
     this.byGroup = byGroup;
   }
 
-  /** With what a newer survey says. */
+  /** Returns the state updated with a newer cluster snapshot. */
   public Standstills next(Survey survey) {
     Map<String, Map<Place, Long>> next = new HashMap<>();
     survey
@@ -48,7 +48,7 @@ public final class Standstills {
     return since;
   }
 
-  /** In milliseconds since 1970. */
+  /** Returns when a group reached each position, in milliseconds since the epoch. */
   Map<Place, Long> of(String group) {
     return byGroup.getOrDefault(group, Map.of());
   }

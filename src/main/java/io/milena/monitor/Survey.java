@@ -16,15 +16,18 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The cluster at one moment: the metadata, and the reports of all nodes that answered. Rates are
- * those since an earlier survey; without one they are null. Immutable.
+ * A snapshot of the cluster: the metadata, and the reports of all nodes that responded. Rates are
+ * computed against an earlier snapshot, and are null if there is none. Instances are immutable.
  */
 public final class Survey {
 
-  /** Rates are of this time at least, once there is so much, and of less than twice as long. */
+  /**
+   * The minimum period over which rates are computed, once that much history exists. The period is
+   * less than twice this long.
+   */
   private static final long RATES_OVER_MS = 4_000;
 
-  /** What later surveys need of one. */
+  /** The counters that later snapshots need to compute rates. */
   private record Counters(
       long atMs,
       Map<Integer, Sample> nodes,
@@ -38,9 +41,11 @@ public final class Survey {
   private final Counters nextBefore;
 
   /**
-   * @param atMs in milliseconds since 1970
-   * @param reports by node id
-   * @param previous the last survey, if it is recent; it is not kept
+   * Creates a snapshot.
+   *
+   * @param atMs the current time in milliseconds since the epoch
+   * @param reports the reports by node ID
+   * @param previous the previous snapshot, if it is recent; no reference to it is retained
    */
   public Survey(
       long atMs, MetadataImage image, Map<Integer, NodeReport> reports, @Nullable Survey previous) {
@@ -66,7 +71,7 @@ public final class Survey {
     reports.forEach((node, report) -> {
       counters.nodes().put(node, report.now());
       for (Partition led : report.partitions()) {
-        // While leadership moves, two may tell of one partition.
+        // During a leader change, two nodes may report the same partition.
         counters
             .partitions()
             .merge(
@@ -86,7 +91,7 @@ public final class Survey {
         one.user(), one.bytes() + other.bytes(), Math.max(one.lastMs(), other.lastMs()));
   }
 
-  /** When it was made, in milliseconds since 1970. */
+  /** Returns the time of this snapshot, in milliseconds since the epoch. */
   public long atMs() {
     return counters.atMs();
   }
@@ -95,29 +100,29 @@ public final class Survey {
     return image;
   }
 
-  /** By node id; none of a node that is fenced or did not answer. */
+  /** Returns the reports by node ID. Nodes that are fenced or did not respond have none. */
   public Map<Integer, NodeReport> reports() {
     return reports;
   }
 
-  /** Whether every node that serves has told all that it has. */
+  /** Returns whether every unfenced node has sent a complete report. */
   public boolean isComplete() {
     return image.nodes().values().stream()
             .allMatch(node -> node.fenced() || reports.containsKey(node.id()))
         && reports.values().stream().noneMatch(NodeReport::isLoadingGroups);
   }
 
-  /** Null where no leader has told of it. */
+  /** Returns the state of a partition, or null if no leader has reported it. */
   public @Nullable Partition partition(String topic, int partition) {
     return counters.partitions().get(new TopicPartition(topic, partition));
   }
 
-  /** All that coordinators have told of. */
+  /** Returns all groups that coordinators have reported. */
   public Stream<GroupStatus> groups() {
     return reports.values().stream().flatMap(report -> report.groups().stream());
   }
 
-  /** Who writes and reads topics, at all nodes together. */
+  /** Returns the traffic of each client and topic, summed over all nodes. */
   public Collection<Traffic.Use> uses() {
     return Collections.unmodifiableCollection(counters.uses().values());
   }
@@ -158,7 +163,8 @@ public final class Survey {
   }
 
   /**
-   * What a node does now; null without its report. A first survey goes by the node's own history.
+   * Returns the current load of a node, or null if it has not reported. The first snapshot uses the
+   * node's own history.
    */
   public @Nullable Load load(int node) {
     NodeReport report = reports.get(node);
@@ -173,7 +179,10 @@ public final class Survey {
     return report.now().since(earlier);
   }
 
-  /** Offsets a second by which these partitions advance together. */
+  /**
+   * Returns the rate at which the high watermarks of these partitions advance in total, in offsets
+   * per second.
+   */
   public @Nullable Double recordsIn(List<Partition> partitions) {
     if (before == null) {
       return null;
@@ -186,9 +195,12 @@ public final class Survey {
     return Sample.perSecond(records, atMs() - before.atMs());
   }
 
-  /** Bytes a second that these clients write, or else read. */
+  /**
+   * Returns the bytes per second that these clients produce if {@code written} is true, or
+   * otherwise fetch.
+   */
   public @Nullable Double bytes(List<Traffic.Use> uses, boolean written) {
-    // What a node that was silent has counted since its start did not all come just now.
+    // A node that is missing from the earlier snapshot would add its lifetime total to the rate.
     if (before == null || !before.nodes().keySet().containsAll(reports.keySet())) {
       return null;
     }
@@ -202,7 +214,10 @@ public final class Survey {
     return Sample.perSecond(bytes, atMs() - before.atMs());
   }
 
-  /** Whether it is worth asking the nodes what keeps partitions back. */
+  /**
+   * Returns whether there are signs of stalled partitions, so that the nodes should be queried for
+   * the reasons.
+   */
   public boolean suspectsHindrances() {
     return reports.values().stream().anyMatch(report -> report.machine().isWithoutSpace())
         || counters.partitions().values().stream().anyMatch(this::standsStill);

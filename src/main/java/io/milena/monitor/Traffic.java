@@ -9,9 +9,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * What clients write to and read from the topics at this node, by Produce and Fetch. Any thread may
- * count. Of more than {@value #USES_MAX} pairs of client and topic, the further ones are only in
- * the node's sums.
+ * Counts the bytes that clients produce to and fetch from each topic on this node. At most {@value
+ * #USES_MAX} combinations of client and topic are tracked, and further ones count only toward the
+ * node's totals. This class is thread-safe.
  */
 public final class Traffic {
 
@@ -21,13 +21,15 @@ public final class Traffic {
   private static final long REMEMBERED_MS = 3_600_000;
   private static final long REMEMBERED_IN_A_CROWD_MS = 60_000;
 
-  /** A client that writes to a topic, or else reads it. */
+  /** A client that produces to a topic if {@code writes} is true, or otherwise fetches from it. */
   public record User(
       String topic, boolean writes, String clientId, String principal, InetAddress host) {}
 
   /**
-   * @param bytes of batches as they are stored, since the client was first seen
-   * @param lastMs when it was last seen, in milliseconds since 1970
+   * The traffic of one client and topic.
+   *
+   * @param bytes the stored size of the batches transferred since the client was first seen
+   * @param lastMs when the client was last seen, in milliseconds since the epoch
    */
   public record Use(User user, long bytes, long lastMs) {}
 
@@ -46,7 +48,7 @@ public final class Traffic {
     this.clock = clock;
   }
 
-  /** Records of a client were appended. */
+  /** Counts records that a client has produced. */
   public void written(
       String topic, String clientId, String principal, InetAddress host, long records, int bytes) {
     recordsIn.add(records);
@@ -54,7 +56,7 @@ public final class Traffic {
     count(new User(topic, true, cut(clientId), principal, host), bytes);
   }
 
-  /** A client was sent records. */
+  /** Counts records that were sent to a client. */
   public void read(String topic, String clientId, String principal, InetAddress host, int bytes) {
     bytesOut.add(bytes);
     count(new User(topic, false, cut(clientId), principal, host), bytes);
@@ -76,7 +78,10 @@ public final class Traffic {
     counter.bytes.add(bytes);
   }
 
-  /** Forgets who was not seen for an hour; for a minute, where room is getting scarce. */
+  /**
+   * Removes the clients that have been idle for an hour, or for a minute if the table is more than
+   * half full.
+   */
   public void forgetIdle() {
     long sinceMs =
         clock.wallClockMs()
@@ -84,7 +89,7 @@ public final class Traffic {
     counters.values().removeIf(counter -> counter.lastMs < sinceMs);
   }
 
-  /** Of all who are remembered. */
+  /** Returns the traffic of all tracked clients. */
   public List<Use> uses() {
     List<Use> uses = new ArrayList<>(counters.size());
     counters.forEach(
@@ -92,7 +97,7 @@ public final class Traffic {
     return uses;
   }
 
-  /** The node's counters now, with those that are not counted here. */
+  /** Returns the node's current counters, combined with the values that are measured elsewhere. */
   public Sample sample(long cpuMs, long logBytes) {
     return new Sample(
         clock.wallClockMs(), cpuMs, recordsIn.sum(), bytesIn.sum(), bytesOut.sum(), logBytes);

@@ -1,6 +1,7 @@
 /**
- * What goes on in a cluster, for people: what each node counts and reports, what the reports come
- * to together, and why something does not advance. No IO, and no clock but the seam.
+ * Cluster monitoring: the counters that each node reports, their aggregation, and explanations of
+ * why something is stalled. This package performs no I/O and reads the time only from an injected
+ * clock.
  */
 @NullMarked
 package io.milena.monitor;

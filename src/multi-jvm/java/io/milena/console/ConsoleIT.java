@@ -529,7 +529,7 @@ class ConsoleIT {
     visitor.press("Why");
     nodes.removeLast().close();
     visitor.sees(
-        "Node 3 does not serve",
+        "Node 3 is unavailable",
         "Partition 0 of audit: no leader",
         "only node 3 has all records",
         "a replica is missing");

@@ -55,7 +55,7 @@ class MetadataMajorityTest {
         .contains(
             "no leader: 2 of its voters (node 1, node 2, node 3) must be running",
             "No answer from nodes 2, 3: start them again",
-            "node 2 does not answer");
+            "node 2 does not respond");
     assertThat(out.toString().lines().filter(line -> line.contains("no answer"))).hasSize(2);
 
     assertThat(run("status")).isEqualTo(ExitCode.UNREACHABLE);

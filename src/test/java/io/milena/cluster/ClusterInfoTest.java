@@ -75,6 +75,6 @@ class ClusterInfoTest {
     Files.writeString(directory.resolve("known-nodes.json"), "{\"founder\":tru");
     assertThatThrownBy(() -> KnownNodes.read(directory))
         .isInstanceOf(IOException.class)
-        .hasMessageContaining("known-nodes.json is damaged");
+        .hasMessageContaining("known-nodes.json is corrupt");
   }
 }

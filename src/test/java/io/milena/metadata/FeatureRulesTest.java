@@ -77,13 +77,14 @@ class FeatureRulesTest {
   void levelIsRaisedOnceEveryNodeKnowsIt() {
     MetadataFixture group = MetadataFixture.withNodes(1);
     assertThat(group.submit(ofRelease(1, 0)).error()).isEqualTo(Errors.UNSUPPORTED_VERSION);
-    assertThat(group.submit(ofRelease(1, 0)).message()).contains(ELR + " 1 (it knows 0-0)");
+    assertThat(group.submit(ofRelease(1, 0)).message())
+        .contains(ELR + " 1 (the node supports 0-0)");
     update(group, downgrade(ELR, 0));
     assertThat(group.submit(ofRelease(1, 0)).error()).isEqualTo(Errors.NONE);
 
     ItemResult<String> early = update(group, upgrade(ELR, 1)).getFirst();
     assertThat(early.error()).isEqualTo(Errors.INVALID_UPDATE_VERSION);
-    assertThat(early.message()).contains("Node 1 does not know it");
+    assertThat(early.message()).contains("Node 1 does not support this version");
 
     assertThat(group.submit(ofRelease(1, 1)).error()).isEqualTo(Errors.NONE);
     assertThat(update(group, upgrade(ELR, 1)).getFirst().error()).isEqualTo(Errors.NONE);
@@ -132,7 +133,7 @@ class FeatureRulesTest {
                 null));
     assertThat(refused.error()).isEqualTo(Errors.UNSUPPORTED_VERSION);
     assertThat(refused.message())
-        .contains("node 1", ClusterFeatures.FORMATS, "the release that the others have");
+        .contains("node 1", ClusterFeatures.FORMATS, "the same release as the other nodes");
     assertThat(group.image().nodes()).doesNotContainKey(1);
   }
 

@@ -50,7 +50,7 @@ class HeapRoomTest {
     MetadataReply.TopicCreated refused = group.create(topic("two", 2, 1));
     assertThat(refused.error()).isEqualTo(Errors.POLICY_VIOLATION);
     assertThat(refused.message())
-        .contains("Node 0 has no room for 2 more", "holds " + ROOM, "MILENA_HEAP=64m");
+        .contains("Node 0 has no capacity for 2 more", "can hold " + ROOM, "MILENA_HEAP=64m");
     MorePartitions two = new MorePartitions("most", ROOM + 1, List.of());
     assertThat(
             group
@@ -81,7 +81,7 @@ class HeapRoomTest {
     assertThat(group.create(topic("spread", 3 * ROOM + 3, 1)).error()).isEqualTo(Errors.NONE);
     assertThat(group.setOf("spread", 1).replicas()).containsExactly(2);
     assertThat(group.create(topic("everywhere", ROOM, 3)).error()).isEqualTo(Errors.NONE);
-    assertThat(group.create(topic("again", 1, 3)).message()).contains("Node 1 has no room");
+    assertThat(group.create(topic("again", 1, 3)).message()).contains("Node 1 has no capacity");
   }
 
   @Test

@@ -45,15 +45,15 @@ class GroupDiagnosisTest {
     assertThat(at(9_999, group)).isEmpty();
     assertThat(at(10_000, group))
         .isEqualTo(
-            "CRITICAL Group billing waits in a rebalance since 0: It began as somebody left, and"
-                + " waits for billing-1 at 10.0.0.7 to join again.");
+            "CRITICAL Group billing is stuck in a rebalance since 0: The rebalance began because"
+                + " somebody left, and is waiting for billing-1 at 10.0.0.7 to rejoin.");
   }
 
   @Test
   void manyRebalancesAreNewsForAWhile() {
     assertThat(at(1_000, group(GroupState.STABLE, 4, 1_214, 0))).isEmpty();
     assertThat(at(1_000, group(GroupState.STABLE, 5, 1_214, 0)))
-        .contains("again and again", "somebody left");
+        .contains("rebalancing repeatedly", "somebody left");
     assertThat(at(300_001, group(GroupState.STABLE, 5, 1_214, 0))).isEmpty();
   }
 
@@ -62,7 +62,7 @@ class GroupDiagnosisTest {
     assertThat(at(70_000, group(GroupState.STABLE, 1, 10, 70_000))).isEmpty();
     assertThat(at(130_000, group(GroupState.STABLE, 1, 10, 130_000)))
         .contains(
-            "stands still in orders-0 since 70000",
+            "is stalled in orders-0 since 70000",
             "billing-1 at 10.0.0.7",
             "offset 10, with 1,204 records");
     assertThat(at(131_000, group(GroupState.STABLE, 1, 11, 131_000))).isEmpty();
@@ -89,7 +89,7 @@ class GroupDiagnosisTest {
     led = orders(15, 20, 20);
     assertThat(at(1_000, group(GroupState.STABLE, 1, 15, 0))).isEmpty();
     assertThat(at(1_000, group(GroupState.STABLE, 1, 14, 0)))
-        .contains("WARNING", "all before 15 were deleted");
+        .contains("WARNING", "all records before offset 15 have been deleted");
   }
 
   @Test

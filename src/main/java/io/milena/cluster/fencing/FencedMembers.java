@@ -11,36 +11,39 @@ import java.util.function.Supplier;
 import org.apache.kafka.common.Uuid;
 
 /**
- * Which members the metadata group's word removes from the cluster. A member whose process the
- * group counts as live stays, whatever Akka's failure detector thinks of it. Of the others go
+ * Determines from the metadata which members to remove from the Akka cluster. A member that the
+ * metadata shows as live always stays, regardless of Akka's failure detector. Any other member is
+ * removed if:
  *
  * <ul>
- *   <li>those that have been live: they were fenced, or their node has registered anew. Once a
- *       process is fenced only a new one comes back;
- *   <li>those that cannot be reached: dead before they were live.
+ *   <li>it was live before, and has been fenced or replaced by a new registration. A fenced process
+ *       can return only as a new incarnation.
+ *   <li>it is unreachable, which means that it failed before it became live.
  * </ul>
  *
- * What is left is starting: a node alone joins the cluster before it registers, and any node is
- * registered fenced.
+ * <p>The remaining members are still starting: a single node joins the Akka cluster before it
+ * registers, and every node is fenced when it registers.
  */
 final class FencedMembers {
 
-  /** A member as this node sees it. */
+  /** A member, and whether this node can reach it. */
   record Seen(MemberIdentity identity, boolean reachable) {}
 
   private final MemberIdentity self;
   private final Set<Uuid> haveBeenLive = ConcurrentHashMap.newKeySet();
 
   /**
-   * @param self never downed by itself
+   * Creates the rules.
+   *
+   * @param self this member, which never downs itself
    */
   FencedMembers(MemberIdentity self) {
     this.self = self;
   }
 
   /**
-   * A registration changed: remembers it if it is live, be it for a moment. May be called from
-   * another thread than {@link #toDown}.
+   * Records a changed registration if it is live, however briefly. This may be called concurrently
+   * with {@link #toDown}.
    */
   void note(NodeImage node) {
     if (!node.fenced()) {
@@ -49,10 +52,10 @@ final class FencedMembers {
   }
 
   /**
-   * The members to be downed, given all members; remembers who is live.
+   * Returns the members to down, and records which members are live.
    *
-   * @param newest image; asked for only after what was noted has been looked at, as a member that
-   *     is noted as live meanwhile is still starting in an image from before
+   * @param newest supplies the latest image. It is read after the recorded incarnations, because a
+   *     member that has just become live would appear fenced in an older image.
    */
   Set<MemberIdentity> toDown(Supplier<MetadataImage> newest, Collection<Seen> members) {
     Set<Uuid> wereLive = Set.copyOf(haveBeenLive);

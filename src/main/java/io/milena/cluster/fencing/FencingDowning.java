@@ -29,10 +29,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Downs the members that {@link FencedMembers} names. One a node, created by Akka's cluster daemon
- * through {@link FencingDowningProvider}; every node downs, as downing twice is downing once. Looks
- * when the metadata changes and when a member cannot be reached; and hurries Akka on while members
- * come or go. No timer runs otherwise.
+ * Downs the members that {@link FencedMembers} selects. Akka's cluster daemon creates one of these
+ * actors per node through {@link FencingDowningProvider}. Every node downs members, because downing
+ * is idempotent.
+ *
+ * <p>The actor runs a check when the metadata or a member's reachability changes, and accelerates
+ * Akka's membership protocol while members join or leave. It runs no timer otherwise.
  */
 final class FencingDowning extends AbstractOnMessageBehavior<FencingDowning.Command> {
 
@@ -44,13 +46,13 @@ final class FencingDowning extends AbstractOnMessageBehavior<FencingDowning.Comm
 
   private enum Look implements Command {
     INSTANCE,
-    /** A member came, left, or is on the way. */
+    /** A member has joined, left or changed its status. */
     MOVED,
-    /** Some still are. */
+    /** Triggers the next accelerated round. */
     HURRY
   }
 
-  /** Akka's own timers' messages (2.8.5, the last version under this licence). */
+  /** The internal tick messages of Akka 2.8.5, the last version under its licence. */
   private static final List<Object> ROUNDS =
       List.of(
           InternalClusterAction.ReapUnreachableTick$.MODULE$,
@@ -60,13 +62,15 @@ final class FencingDowning extends AbstractOnMessageBehavior<FencingDowning.Comm
   private static final Duration HURRY_INTERVAL = Duration.ofMillis(50);
   private static final int HURRIES = 100;
 
-  /** So many rounds follow any event: the state that is asked for lags behind it. */
+  /**
+   * The minimum number of rounds after an event, because the readable cluster state lags the event.
+   */
   private static final int HURRIES_MIN = 5;
 
   private final Cluster cluster;
   private final FencedMembers rules;
 
-  /** At most one look waits in the mailbox, however fast images follow each other. */
+  /** Ensures that at most one check request is in the mailbox, however fast the image changes. */
   private final AtomicBoolean lookWaits = new AtomicBoolean();
 
   private final akka.cluster.Cluster classicCluster;
@@ -75,7 +79,7 @@ final class FencingDowning extends AbstractOnMessageBehavior<FencingDowning.Comm
   private @Nullable MetadataService metadata;
   private int hurriesLeft;
 
-  /** Members whose downing was logged: it may take several looks until they are gone. */
+  /** The members whose downing has been logged. Removing one may take several checks. */
   private final Set<MemberIdentity> said = new HashSet<>();
 
   static Behavior<Command> create() {
@@ -91,7 +95,7 @@ final class FencingDowning extends AbstractOnMessageBehavior<FencingDowning.Comm
 
   private static Behavior<Command> withoutIdentity(Cluster cluster) {
     LOG.error(
-        "Roles {} do not say which node this is: members that die will not be removed from the"
+        "Roles {} do not identify this node, so failed members will not be removed from the"
             + " cluster. Do not set akka.cluster.roles",
         cluster.selfMember().getRoles());
     return Behaviors.ignore();
@@ -174,7 +178,7 @@ final class FencingDowning extends AbstractOnMessageBehavior<FencingDowning.Comm
           .ifPresent(identity -> {
             if (said.add(identity)) {
               LOG.info(
-                  "Node {} at {} is fenced by the metadata group: removing it from the cluster",
+                  "Node {} at {} was fenced by the metadata quorum: removing it from the cluster",
                   identity.nodeId(),
                   member.address());
             }
@@ -197,8 +201,9 @@ final class FencingDowning extends AbstractOnMessageBehavior<FencingDowning.Comm
   }
 
   /**
-   * Akka notices, spreads and acts on what is known in rounds of several seconds each. What it is
-   * told here is only that the next round of each is due now, while members come or go.
+   * Accelerates Akka's failure detection, gossip and leader actions, which normally run in rounds
+   * of several seconds. This only triggers the next round of each early, while members join or
+   * leave.
    */
   private void hurry() {
     hurriesLeft = HURRIES;

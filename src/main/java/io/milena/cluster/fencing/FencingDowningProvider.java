@@ -9,16 +9,19 @@ import scala.concurrent.duration.Duration;
 import scala.concurrent.duration.FiniteDuration;
 
 /**
- * Akka's hook for who decides that a member is gone: here the metadata group, by fencing the node
- * (docs/architecture.md, "Metadata"). Akka creates it, as {@code
+ * The Akka downing provider that downs a member when the metadata quorum fences its node (see
+ * "Metadata" in docs/architecture.md). Akka creates it through {@code
  * akka.cluster.downing-provider-class}.
  */
 public final class FencingDowningProvider extends DowningProvider {
 
-  /** Akka's constructor. */
+  /** Called by Akka through reflection. */
   public FencingDowningProvider(ActorSystem system) {}
 
-  /** Zero: what a downed member led, Raft has granted to others in the commit that fenced it. */
+  /**
+   * Returns zero, because the commit that fenced a member has already moved its leaderships to
+   * other nodes.
+   */
   @Override
   public FiniteDuration downRemovalMargin() {
     return Duration.Zero();

@@ -8,27 +8,30 @@ import akka.remote.PhiAccrualFailureDetector;
 import com.typesafe.config.Config;
 
 /**
- * Akka's failure detector, which also takes the metadata group's word: a member that was fenced is
- * unreachable at once. Without that Akka removes a member that was downed only once heartbeats have
- * been missing for long enough, some two seconds, as it waits for the member's own consent.
+ * Extends Akka's failure detector so that a fenced member is unreachable immediately. Akka would
+ * otherwise wait for a downed member to acknowledge its removal, or to miss heartbeats for about
+ * two seconds.
  *
- * <p>Akka makes one for each member that it watches ({@code
+ * <p>Akka creates one instance for each monitored member ({@code
  * akka.cluster.failure-detector.implementation-class}).
  */
 public final class FencingFailureDetector implements FailureDetector {
 
-  /** Bound while a heartbeat is none, but word of a fencing: a detector is known to Akka only. */
+  /**
+   * Bound during a heartbeat call that actually signals fencing. Only Akka holds the detector
+   * instances, so there is no direct way to call them.
+   */
   private static final ScopedValue<Boolean> FENCED = ScopedValue.newInstance();
 
   private final PhiAccrualFailureDetector heartbeats;
   private volatile boolean fenced;
 
-  /** Akka's constructor. */
+  /** Called by Akka through reflection. */
   public FencingFailureDetector(Config config, EventStream events) {
     heartbeats = new PhiAccrualFailureDetector(config, events);
   }
 
-  /** The member at an address is unreachable from now on, until another one joins from there. */
+  /** Marks the member at an address as unreachable until a new member joins from that address. */
   static void fence(FailureDetectorRegistry<Address> detectors, Address member) {
     ScopedValue.where(FENCED, true).run(() -> detectors.heartbeat(member));
   }

@@ -15,43 +15,46 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Notices at once when another node's process ends: holds an idle connection to the Kafka listener
- * of every other live node, and when it breaks and a new one is refused, the process is gone for
- * certain. What cannot be reached for another reason is not: the metadata leader's silence timeout
- * decides about that.
+ * Detects immediately when the process of another node exits. It holds an idle connection to the
+ * Kafka listener of every other live node. If that connection breaks and a new one is refused, the
+ * process has certainly exited. Other connection failures prove nothing, and are left to the quorum
+ * leader's heartbeat timeout.
  *
- * <p>A virtual thread for each node, which sleeps in a read of its socket.
+ * <p>Each monitored node has one virtual thread, which blocks in a socket read.
  */
 public final class NodeWatch implements MetadataListener, AutoCloseable {
 
   private static final int CONNECT_TIMEOUT_MS = 1_000;
 
-  /** A process that ends may take connections for a moment longer than it keeps them. */
+  /**
+   * The number of fast retries. An exiting process may briefly accept new connections after it has
+   * closed the existing ones.
+   */
   private static final int QUICK_RETRIES = 10;
 
   private static final long QUICK_RETRY_MS = 20;
   private static final long RETRY_MS = 1_000;
 
-  /** Who is told of processes that have ended. */
+  /** Receives notifications of exited processes. */
   @FunctionalInterface
   public interface GoneListener {
 
     /**
-     * A node's process has ended.
+     * Called when a node's process has exited.
      *
-     * @param nodeEpoch of the life that it was: the next one may have been registered meanwhile
+     * @param nodeEpoch the epoch of the exited incarnation; a new one may have registered since
      */
     void onGone(int nodeId, long nodeEpoch);
   }
 
-  /** Says who this node is, and finds out who the other is. */
+  /** Performs the mutual authentication of a connection between nodes. */
   @FunctionalInterface
   public interface Introduction {
 
     /**
-     * Does so on a socket that has just been connected; blocks.
+     * Authenticates a newly connected socket, and blocks until that is complete.
      *
-     * @return what to read from then on
+     * @return the socket to read from afterwards
      */
     Socket secure(Socket connected, InetSocketAddress node, int timeoutMs) throws IOException;
   }
@@ -63,8 +66,10 @@ public final class NodeWatch implements MetadataListener, AutoCloseable {
   private boolean closed;
 
   /**
-   * @param introduction what the listeners between nodes ask for: they would end the connection
-   * @param listener told once for each life of a node, on another thread
+   * Creates the detector.
+   *
+   * @param introduction the handshake without which inter-node listeners would close the connection
+   * @param listener called once for each exited incarnation, on another thread
    */
   public NodeWatch(int self, Introduction introduction, GoneListener listener) {
     this.self = self;
@@ -104,7 +109,7 @@ public final class NodeWatch implements MetadataListener, AutoCloseable {
     watched.clear();
   }
 
-  /** One life of a node. */
+  /** Monitors one incarnation of a node. */
   private final class Watched {
 
     private final int nodeId;
@@ -146,7 +151,7 @@ public final class NodeWatch implements MetadataListener, AutoCloseable {
             return;
           }
         } catch (IOException unreachable) {
-          // The silence timeout is for that.
+          // The heartbeat timeout handles unreachable nodes.
         }
         boolean lasted = System.nanoTime() - begunNanos > TimeUnit.SECONDS.toNanos(1);
         retries = lasted && wasConnected ? 0 : retries + 1;
@@ -158,7 +163,7 @@ public final class NodeWatch implements MetadataListener, AutoCloseable {
 
     private void awaitEnd(Socket socket) throws IOException {
       while (!ended && socket.getInputStream().read() >= 0) {
-        // A node says nothing unasked.
+        // A node sends nothing without a request.
       }
     }
   }
@@ -179,7 +184,7 @@ public final class NodeWatch implements MetadataListener, AutoCloseable {
     try {
       socket.close();
     } catch (IOException ignored) {
-      // It is of no use any more either way.
+      // The socket is being discarded anyway.
     }
   }
 }

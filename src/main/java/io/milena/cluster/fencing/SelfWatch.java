@@ -16,18 +16,18 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Notices that the cluster has given this life of the node up: its registration is fenced after it
- * was live, or superseded; or the other members have removed it from the Akka cluster and do not
- * listen to it any more. Whatever comes first; then the node must start anew.
+ * Detects that the cluster has evicted this incarnation of the node, after which the node must
+ * restart. This happens when its registration is fenced after it was live, or is replaced or
+ * removed, or when the other members remove it from the Akka cluster or quarantine it.
  */
 public final class SelfWatch {
 
   private SelfWatch() {}
 
   /**
-   * Begins to watch a node that is live.
+   * Starts monitoring a live node.
    *
-   * @return completes with the reason, for people, once the node is given up
+   * @return a future that completes with a human-readable reason when the node is evicted
    */
   public static CompletableFuture<String> start(
       ActorSystem<?> system, MemberIdentity self, MetadataService metadata) {
@@ -54,7 +54,7 @@ public final class SelfWatch {
               new EventStream.Subscribe<>(
                   ThisActorSystemQuarantinedEvent.class, context.getSelf()));
       return Behaviors.receiveMessage(event -> {
-        givenUp.complete("the node at " + event.remoteAddress() + " has given it up");
+        givenUp.complete("the node at " + event.remoteAddress() + " has quarantined it");
         return Behaviors.stopped();
       });
     });
@@ -67,11 +67,11 @@ public final class SelfWatch {
     }
     if (!node.incarnation().equals(self.incarnation())) {
       return Optional.of(
-          "another process, at %s, registered as node %d: does a copy of its data directory run there?"
+          "another process at %s registered as node %d: check whether it is running on a copy of this data directory"
               .formatted(node.clusterAddress(), self.nodeId()));
     }
     return node.fenced()
-        ? Optional.of("the metadata leader fenced it, not having heard of it")
+        ? Optional.of("the metadata quorum leader fenced it after missed heartbeats")
         : Optional.empty();
   }
 }

@@ -1,4 +1,7 @@
-/** Notices that a node is gone, and has Akka's cluster follow the metadata group's word on it. */
+/**
+ * Detects failed nodes, and keeps Akka's cluster membership in line with the metadata quorum's
+ * fencing decisions.
+ */
 @NullMarked
 package io.milena.cluster.fencing;
 

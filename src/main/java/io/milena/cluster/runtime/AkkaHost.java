@@ -6,14 +6,14 @@ import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 
 /**
- * How a host is written in Akka's addresses. Those are URIs, in which a host may have neither an
- * underscore nor a last part of digits; names of services in containers have both, and resolve all
- * the same. Such a name is written as another, in hexadecimal, and read again by {@link HostLookup}
- * when a connection is made. So it is looked up anew each time, as any other is.
+ * Encodes host names for Akka addresses. These are URIs, whose host may neither contain an
+ * underscore nor end in an all-digit label. Container service names can do both and still resolve.
+ * Such a name is encoded in hexadecimal, and {@link HostLookup} decodes it when a connection is
+ * made, so it is resolved each time like any other name.
  */
 public final class AkkaHost {
 
-  /** Below a domain that nobody can have (RFC 2606). */
+  /** A suffix in a reserved domain (RFC 2606). */
   private static final String SUFFIX = ".milena-host.invalid";
 
   private static final String PREFIX = "x";
@@ -21,9 +21,9 @@ public final class AkkaHost {
   private AkkaHost() {}
 
   /**
-   * For an address of Akka's.
+   * Returns the form of a host to use in an Akka address.
    *
-   * @param host a name or an address, an IPv6 one without its brackets
+   * @param host a host name or an IP address; an IPv6 address must not have brackets
    */
   public static String of(String host) {
     String written = host.contains(":") ? "[" + host + "]" : host;
@@ -40,7 +40,7 @@ public final class AkkaHost {
     }
   }
 
-  /** What {@link #of} made this of; or what it is, as it may also be the name of a host. */
+  /** Decodes a name that {@link #of} encoded, and returns any other name unchanged. */
   static String read(String written) {
     if (!written.startsWith(PREFIX) || !written.endsWith(SUFFIX)) {
       return written;

@@ -22,29 +22,29 @@ import scala.concurrent.ExecutionContext;
 import scala.concurrent.duration.FiniteDuration;
 
 /**
- * The timers of the actor system, on a thread that wakes up when one is due. Akka's own looks for
- * them at every tick, thirty times a second and more, which was a tenth of what an idle node cost,
- * and has them fire up to two ticks late.
+ * An Akka scheduler whose thread wakes up only when a timer is due. Akka's default scheduler polls
+ * thirty or more times per second, which accounted for a tenth of an idle node's CPU time, and
+ * fires timers up to two ticks late.
  *
- * <p>Periodic tasks come together: those with a second or more between two runs drift, a little
- * each time, until they run at the same moment, once a second. What wakes up costs, not what runs.
+ * <p>Periodic tasks with a delay of at least one second are shifted a little on each run until they
+ * are aligned on the same one-second boundary, because waking up costs more than running them.
  */
 public final class DueTimeScheduler extends AbstractScheduler implements Closeable {
 
-  /** The shortest interval that makes sense is a millisecond. */
+  /** The maximum frequency in hertz, which corresponds to an interval of one millisecond. */
   private static final double FREQUENCY_MAX = 1_000;
 
   private static final long MEETING_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** What has met runs so much later than the moment, at most, and meets again the next time. */
+  /** How late after the boundary an aligned task may run and still be aligned for its next run. */
   private static final long LATE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-  /** The part of an interval that a task may be later than it should. */
+  /** Alignment may delay a task by at most its interval divided by this number. */
   private static final int DRIFT_PART = 8;
 
   private final ScheduledThreadPoolExecutor timer;
 
-  /** What waits and has to be done in any case. */
+  /** The pending tasks that must run even if the scheduler is closed. */
   private final Set<Runnable> owed = ConcurrentHashMap.newKeySet();
 
   private record Timer(ScheduledFuture<?> future) implements Cancellable {
@@ -59,7 +59,7 @@ public final class DueTimeScheduler extends AbstractScheduler implements Closeab
     }
   }
 
-  /** As Akka makes it: {@code akka.scheduler.implementation}. */
+  /** Called by Akka through {@code akka.scheduler.implementation}. */
   public DueTimeScheduler(Config config, LoggingAdapter log, ThreadFactory threads) {
     timer = new ScheduledThreadPoolExecutor(1, threads);
     timer.setRemoveOnCancelPolicy(true);
@@ -83,8 +83,9 @@ public final class DueTimeScheduler extends AbstractScheduler implements Closeab
   }
 
   /**
-   * Never runs a task while it still runs, nor after it has failed. The timer sets itself anew:
-   * whoever set it would wake the thread each time.
+   * Schedules a task that never overlaps itself and stops after a failure. The timer thread
+   * reschedules the task itself, because rescheduling from another thread would wake it up each
+   * time.
    */
   @Override
   public Cancellable scheduleWithFixedDelay(
@@ -97,9 +98,10 @@ public final class DueTimeScheduler extends AbstractScheduler implements Closeab
   }
 
   /**
-   * After how many nanoseconds a task runs again whose last run begins now.
+   * Returns the nanoseconds until the next run of a task that is starting now, adjusted for
+   * alignment.
    *
-   * @param delayNanos after which it should
+   * @param delayNanos the requested delay
    */
   static long untilNext(long nowNanos, long delayNanos) {
     if (delayNanos < MEETING_NANOS) {
@@ -111,7 +113,7 @@ public final class DueTimeScheduler extends AbstractScheduler implements Closeab
         : delayNanos + Math.min(MEETING_NANOS - afterMeeting, delayNanos / DRIFT_PART);
   }
 
-  /** A task with a delay between two runs. */
+  /** A task that repeats with a fixed delay. */
   private final class Delayed implements Runnable, Cancellable {
     private final Repeated repeated;
     private final long delayNanos;
@@ -152,7 +154,7 @@ public final class DueTimeScheduler extends AbstractScheduler implements Closeab
   }
 
   @Override
-  @SuppressWarnings("deprecation") // To be called; whoever makes a scheduler has to have it.
+  @SuppressWarnings("deprecation") // Callers should avoid it, but a scheduler must implement it.
   public Cancellable schedule(
       FiniteDuration initialDelay,
       FiniteDuration interval,
@@ -165,7 +167,7 @@ public final class DueTimeScheduler extends AbstractScheduler implements Closeab
                 repeated, initialDelay.toNanos(), interval.toNanos(), TimeUnit.NANOSECONDS)));
   }
 
-  /** Each time that its timer is due. */
+  /** Submits a periodic task to its executor each time that its timer fires. */
   private static final class Repeated implements Runnable {
     private enum State {
       WAITING,
@@ -185,7 +187,7 @@ public final class DueTimeScheduler extends AbstractScheduler implements Closeab
     @Override
     public void run() {
       if (state.get() == State.FAILED) {
-        throw new CancellationException("an exception ends a timer");
+        throw new CancellationException("The timer is cancelled because its task failed");
       }
       if (state.compareAndSet(State.WAITING, State.RUNNING)) {
         executor.execute(this::runTask);
@@ -198,7 +200,7 @@ public final class DueTimeScheduler extends AbstractScheduler implements Closeab
         task.run();
         next = State.WAITING;
       } catch (SchedulerException receiverIsGone) {
-        // Which ends the timer, and is how Akka says it.
+        // Akka throws this to cancel the timer of a terminated receiver.
       } finally {
         state.set(next);
       }
@@ -209,7 +211,7 @@ public final class DueTimeScheduler extends AbstractScheduler implements Closeab
     try {
       return timer.get();
     } catch (RejectedExecutionException closed) {
-      throw new IllegalStateException("the actor system has stopped its timers", closed);
+      throw new IllegalStateException("The actor system's scheduler has been shut down", closed);
     }
   }
 

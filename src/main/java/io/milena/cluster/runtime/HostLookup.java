@@ -12,10 +12,10 @@ import akka.io.dns.DnsProtocol;
 import com.typesafe.config.Config;
 
 /**
- * Looks up the hosts of other nodes as the JVM does, under their own names: see {@link AkkaHost}.
- * Akka makes it, by {@code akka.io.dns.inet-address.provider-object}.
+ * Resolves the host names of other nodes with the JVM's resolver, after decoding them (see {@link
+ * AkkaHost}). Akka creates it through {@code akka.io.dns.inet-address.provider-object}.
  */
-@SuppressWarnings("deprecation") // Akka means to drop the setting one day; 2.8 is the last one here
+@SuppressWarnings("deprecation") // Still present in Akka 2.8, which Milena stays on.
 public final class HostLookup implements DnsProvider {
 
   @Override
@@ -28,7 +28,7 @@ public final class HostLookup implements DnsProvider {
     return SimpleDnsManager.class;
   }
 
-  /** Has Akka's own resolver do it. */
+  /** Decodes each name and delegates to Akka's resolver. */
   static final class Resolver extends AbstractActor {
 
     private final ActorRef ofAkka;

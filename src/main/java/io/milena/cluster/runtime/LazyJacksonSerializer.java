@@ -7,8 +7,8 @@ import java.io.NotSerializableException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Akka's serializer {@code jackson-cbor}, made when it is first needed. Akka makes all serializers
- * when it starts, and Jackson's are a tenth of the work of that; a node that is alone needs none.
+ * Creates Akka's {@code jackson-cbor} serializer on first use. Akka creates all serializers at
+ * startup, where Jackson's account for a tenth of the work, and a single node never needs them.
  */
 public final class LazyJacksonSerializer extends SerializerWithStringManifest {
 
@@ -18,9 +18,9 @@ public final class LazyJacksonSerializer extends SerializerWithStringManifest {
   private volatile @Nullable JacksonCborSerializer made;
 
   /**
-   * Akka's constructor.
+   * Called by Akka through reflection.
    *
-   * @param name of the serializer in Akka's configuration
+   * @param name the serializer's name in the Akka configuration
    */
   public LazyJacksonSerializer(ExtendedActorSystem system, String name) {
     this.system = system;

@@ -1,4 +1,4 @@
-/** What Akka is given in place of its own parts: timers, the lookup of hosts, serialization. */
+/** Replacements for Akka's default scheduler, host name resolution and serializer. */
 @NullMarked
 package io.milena.cluster.runtime;
 

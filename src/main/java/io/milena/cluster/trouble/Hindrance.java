@@ -11,13 +11,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What keeps a replica from taking records, or from committing them: the metadata knows nothing of
- * it, only the node that has the replica does.
+ * The reason why a replica cannot append or commit records. Only the node that hosts the replica
+ * knows it; it is not in the metadata.
  *
- * @param node that has the replica
- * @param withoutSpace whether its appends find no space on the disk
- * @param waitsFor where it leads and its high watermark stands still below the log's end: the nodes
- *     that have not kept what follows, its own among them if that is its own disk
+ * @param node the node that hosts the replica
+ * @param withoutSpace whether appends are failing because the disk is full
+ * @param waitsFor for a leader whose high watermark is stalled below its log end offset, the nodes
+ *     that have not stored the next records; this includes the leader if its own disk is the cause
  */
 public record Hindrance(
     int node, String topic, int partition, boolean withoutSpace, List<Integer> waitsFor) {
@@ -27,9 +27,9 @@ public record Hindrance(
   }
 
   /**
-   * As an answer to HINDRANCES, version 0: number of replicas (int32), and of each node (int32),
-   * topic (UTF), partition (int32), whether it is without space (boolean), number of nodes that it
-   * waits for (int32) and their ids (int32 each).
+   * Encodes the HINDRANCES response, version 0: replica count (int32); for each replica its node
+   * (int32), topic (UTF), partition (int32), disk-full flag (boolean), and the count (int32) and
+   * IDs (int32 each) of the nodes that it waits for.
    */
   public static byte[] encode(List<Hindrance> hindrances) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
@@ -52,9 +52,9 @@ public record Hindrance(
   }
 
   /**
-   * Reads {@link #encode}'s bytes.
+   * Decodes the output of {@link #encode}.
    *
-   * @throws IOException where they are something else
+   * @throws IOException if the bytes are malformed
    */
   public static List<Hindrance> decode(ByteBuffer body) throws IOException {
     byte[] bytes = new byte[body.remaining()];

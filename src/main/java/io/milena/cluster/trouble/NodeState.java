@@ -2,18 +2,21 @@ package io.milena.cluster.trouble;
 
 import java.util.Locale;
 
-/** What the cluster says of a node. */
+/** The state of a node, as used in diagnostics. */
 public enum NodeState {
-  /** Registered, and it serves. */
-  LIVE("is live and catches up, unless its log is offline"),
+  /** The node is registered and serving. */
+  LIVE("is live and catching up, unless its log is offline"),
 
-  /** Registered, but not heard of, stopping, or not caught up with the metadata yet. */
-  FENCED("is fenced: stopped, cut off or starting"),
+  /**
+   * The node is registered, but has missed heartbeats, is stopping, or has not yet caught up with
+   * the metadata.
+   */
+  FENCED("is fenced: stopped, unreachable or starting"),
 
-  /** Registered, but did not answer who asked it. */
-  SILENT("does not answer"),
+  /** The node is registered, but did not respond to a request. */
+  SILENT("does not respond"),
 
-  /** Not registered. */
+  /** The node is not registered. */
   UNKNOWN("is not registered");
 
   private final String asMissingReplica;
@@ -22,7 +25,10 @@ public enum NodeState {
     this.asMissingReplica = asMissingReplica;
   }
 
-  /** What it is to a partition that waits for its replica, to follow "node 3". */
+  /**
+   * Returns a phrase that explains why the node's replica is missing, and that completes "node 3
+   * ...".
+   */
   public String asMissingReplica() {
     return asMissingReplica;
   }

@@ -9,13 +9,13 @@ import org.apache.kafka.common.TopicPartitionInfo;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One partition as the cluster describes it.
+ * The replicas and leader of one partition.
  *
- * @param leader node id, {@link #NO_LEADER} for none
- * @param replicas node ids, the preferred leader first
- * @param inSync node ids of the in-sync replicas
- * @param eligible node ids of further replicas that hold all committed records (ELR, KIP-966)
- * @param adding node ids of the replicas that a reassignment in progress adds (KIP-455)
+ * @param leader the leader's node ID, or {@link #NO_LEADER}
+ * @param replicas the node IDs of the replicas, preferred leader first
+ * @param inSync the node IDs of the in-sync replicas
+ * @param eligible the node IDs of other replicas that have all committed records (ELR, KIP-966)
+ * @param adding the node IDs of the replicas that a reassignment in progress adds (KIP-455)
  */
 public record PartitionState(
     String topic,

@@ -11,12 +11,12 @@ import java.util.List;
 /**
  * The logs that one node has quarantined and that the operator has not yet restored or deleted.
  *
- * @param count how many there are
- * @param paths the directories of the first {@link #PATHS_MAX}
+ * @param count the total number of quarantined logs
+ * @param paths the directories of the first {@link #PATHS_MAX} logs
  */
 public record QuarantinedLogs(int count, List<String> paths) {
 
-  /** How many paths one response contains at most. */
+  /** The maximum number of paths in one response. */
   public static final int PATHS_MAX = 1_000;
 
   /** Summarizes the directories of all quarantined logs of a node. */

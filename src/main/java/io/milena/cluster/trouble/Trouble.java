@@ -13,13 +13,13 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What keeps some partitions of a topic from advancing, or from being safe. Partitions of a topic
- * that are kept back alike are one trouble.
+ * A problem that stalls some partitions of a topic or puts their data at risk. Partitions of a
+ * topic that have the same problem are reported together.
  *
- * @param partitions their numbers, ascending
- * @param state of the first of them, which stands for all
- * @param minInSync {@code min.insync.replicas} of the topic
- * @param reason in plain words: which replica is missing, and what that means
+ * @param partitions the partition indexes, in ascending order
+ * @param state the state of the first partition, which is representative of all
+ * @param minInSync the topic's {@code min.insync.replicas}
+ * @param reason a human-readable explanation of which replica is missing and what the effect is
  */
 public record Trouble(
     Kind kind,
@@ -29,13 +29,13 @@ public record Trouble(
     int minInSync,
     String reason) {
 
-  /** From the worst to the mildest. */
+  /** The kinds of problem, from most to least severe. */
   public enum Kind {
     NO_LEADER,
-    /** The leader's disk is. */
+    /** The leader's disk is full. */
     DISK_FULL,
     BELOW_MIN_IN_SYNC,
-    /** The high watermark stands still, as an in-sync replica does not follow. */
+    /** The high watermark is stalled because an in-sync replica is not keeping up. */
     HELD_BACK,
     UNDER_REPLICATED;
 
@@ -50,12 +50,12 @@ public record Trouble(
   }
 
   /**
-   * Finds what is wrong.
+   * Finds the problems of the given partitions.
    *
-   * @param nodes the state of every node that the cluster knows
-   * @param minInSync by topic; 1 where it is not known
-   * @param hindrances what the nodes themselves say
-   * @return the worst first, in the order of the partitions
+   * @param nodes the state of every known node
+   * @param minInSync {@code min.insync.replicas} by topic; a missing topic is assumed to have 1
+   * @param hindrances the stall reasons that the nodes have reported
+   * @return the problems, ordered by severity and then by the order of the partitions
    */
   public static List<Trouble> find(
       List<PartitionState> partitions,
@@ -117,7 +117,7 @@ public record Trouble(
     return partition.isUnderReplicated() ? Kind.UNDER_REPLICATED : null;
   }
 
-  /** What is known of the nodes. */
+  /** The states of the nodes and the stall reasons that they have reported. */
   private record Nodes(
       Map<Integer, NodeState> states,
       Map<Replica, Hindrance> hindrances,
@@ -151,7 +151,7 @@ public record Trouble(
           + node
           + " "
           + (isWithoutSpace(node)
-              ? "has a full disk, and comes back once there is space"
+              ? "has a full disk and will rejoin when space is available"
               : state(states, node).asMissingReplica());
     }
   }
@@ -160,25 +160,25 @@ public record Trouble(
     return switch (kind) {
       case NO_LEADER -> whyNoLeader(partition, nodes.states());
       case DISK_FULL ->
-          ("nothing is written, reads go on: the disk of node %d, which leads, is full. Free some"
-                  + " space or shorten retention; it goes on by itself. Should there be space, the"
-                  + " node has run out of files or memory: its log says of what")
+          ("writes fail, but reads continue: the disk of the leader, node %d, is full. Free some"
+               + " space or shorten retention, and writes resume automatically. If the disk has"
+               + " space, the node has run out of file descriptors or memory: check its log")
               .formatted(partition.leader());
       case HELD_BACK ->
-          "acks=all waits, and consumers see nothing new: "
+          "acks=all requests are stalled, and consumers see no new records: "
               + nodes.ofLeader(partition).waitsFor().stream()
                   .map(node -> whyWaited(node, partition, nodes))
                   .collect(Collectors.joining(", "))
               + (partition.missing().isEmpty() ? "" : "; " + whyMissing(partition, nodes));
       case BELOW_MIN_IN_SYNC ->
-          "acks=all is refused: in sync %s %s, min.insync.replicas is %d; %s"
+          "acks=all requests are rejected: only %s %s in sync, and min.insync.replicas is %d; %s"
               .formatted(
-                  partition.inSync().size() == 1 ? "is only" : "are only",
                   nodes(partition.inSync()),
+                  partition.inSync().size() == 1 ? "is" : "are",
                   minInSync,
                   whyMissing(partition, nodes));
       case UNDER_REPLICATED ->
-          "advances with %d of %d replicas in sync; %s"
+          "available with %d of %d replicas in sync; %s"
               .formatted(
                   partition.inSync().size(),
                   partition.replicationFactor(),
@@ -190,20 +190,21 @@ public record Trouble(
     Set<Integer> complete = new LinkedHashSet<>(partition.inSync());
     complete.addAll(partition.eligible());
     if (complete.isEmpty()) {
-      return "nothing is read or written: no replica is known to have all records. With the topic's"
-          + " unclean.leader.election.enable=true another leads, and what it misses is lost";
+      return "reads and writes fail: no replica is known to have all records. Set the topic's"
+                 + " unclean.leader.election.enable=true to elect another replica and lose the"
+                 + " records it lacks";
     }
     List<Integer> live =
         complete.stream().filter(node -> state(nodes, node) == NodeState.LIVE).toList();
     if (!live.isEmpty()) {
-      return "nothing is read or written: a leader is being chosen, and can be "
+      return "reads and writes fail: a leader election is in progress, and can choose "
           + nodes(live)
           + ", unless its log is offline there";
     }
-    return "nothing is read or written: " + whoIsAwaited(complete, nodes);
+    return "reads and writes fail: " + whoIsAwaited(complete, nodes);
   }
 
-  /** Why there is no leader though an election would have ended by now. */
+  /** Explains why a partition still has no leader after an election should have completed. */
   public static String whyStillNoLeader(PartitionState partition, Map<Integer, NodeState> nodes) {
     Set<Integer> complete = new LinkedHashSet<>(partition.inSync());
     complete.addAll(partition.eligible());
@@ -214,13 +215,12 @@ public record Trouble(
         complete.stream().filter(node -> state(nodes, node) == NodeState.LIVE).toList();
     return live.isEmpty()
         ? whoIsAwaited(complete, nodes)
-        : "%s %s, but cannot use %s log of it: what %s logged at %s start says why"
+        : "%s %s running but cannot use %s log of the partition: check what %s logged at startup"
             .formatted(
                 nodes(live),
-                live.size() == 1 ? "runs" : "run",
+                live.size() == 1 ? "is" : "are",
                 live.size() == 1 ? "its" : "their",
-                live.size() == 1 ? "it" : "they",
-                live.size() == 1 ? "its" : "their");
+                live.size() == 1 ? "it" : "they");
   }
 
   private static String whoIsAwaited(Set<Integer> complete, Map<Integer, NodeState> nodes) {
@@ -246,11 +246,12 @@ public record Trouble(
       return "the disk of node " + node + " is full";
     }
     return node == partition.leader()
-        ? "the disk of node " + node + ", which leads, does not take what is flushed"
+        ? "the disk of the leader, node " + node + ", is not completing flushes"
         : "node "
             + node
-            + " is in sync and does not follow; unless it does soon (replica.lag.time.max.ms), the"
-            + " others go on without it, once the metadata group can decide that";
+            + " is in the ISR but is not fetching; unless it catches up within"
+            + " replica.lag.time.max.ms, it is removed from the ISR, provided that the metadata"
+            + " quorum is available";
   }
 
   private static NodeState state(Map<Integer, NodeState> nodes, int node) {
@@ -263,12 +264,12 @@ public record Trouble(
     return (texts.size() == 1 ? "node " : "nodes ") + String.join(", ", texts);
   }
 
-  /** The partitions' numbers, runs shortened: {@code 0-3,7}. */
+  /** Formats the partition indexes as ranges, such as {@code 0-3,7}. */
   public String ranges() {
     return ranges(partitions);
   }
 
-  /** Ascending numbers, runs shortened. */
+  /** Formats ascending numbers as ranges. */
   public static String ranges(List<Integer> partitions) {
     StringBuilder text = new StringBuilder();
     for (int i = 0; i < partitions.size(); ) {

@@ -1,4 +1,4 @@
-/** Why partitions do not advance, for people. */
+/** Human-readable explanations of why partitions are stalled. */
 @NullMarked
 package io.milena.cluster.trouble;
 

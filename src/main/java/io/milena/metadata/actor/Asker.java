@@ -5,15 +5,17 @@ import io.milena.metadata.actor.MetadataGroup.Answered;
 import io.milena.metadata.actor.MetadataGroup.Command;
 import io.milena.metadata.actor.MetadataGroup.Outcome;
 
-/** Who asked the metadata group for a change, and gets the outcome. */
+/** The originator of a metadata command, to which the outcome is delivered. */
 sealed interface Asker {
 
   /**
-   * @param imageIndex of an image that shows what the outcome says
+   * Delivers the outcome of the command.
+   *
+   * @param imageIndex the index of an image that reflects the outcome
    */
   void tell(Outcome outcome, long imageIndex);
 
-  /** Somebody on this node, who is told once this node's image shows it. */
+  /** A caller on this node, which receives the outcome after the local image reflects it. */
   record Here(ActorRef<Outcome> replyTo) implements Asker {
     @Override
     public void tell(Outcome outcome, long imageIndex) {
@@ -21,7 +23,7 @@ sealed interface Asker {
     }
   }
 
-  /** The member on another node, which waits for its own image. */
+  /** The quorum member on another node, which holds the outcome until its own image reflects it. */
   record Elsewhere(ActorRef<Command> member, long requestId) implements Asker {
     @Override
     public void tell(Outcome outcome, long imageIndex) {
@@ -29,7 +31,7 @@ sealed interface Asker {
     }
   }
 
-  /** The leader itself, which sees in the image what became of it. */
+  /** The leader itself, which needs no reply because it observes the result in the image. */
   enum Nobody implements Asker {
     INSTANCE;
 

@@ -9,25 +9,30 @@ import java.util.ArrayDeque;
 import java.util.List;
 
 /**
- * Commands that wait to be decided, and those that another node was asked to decide. They go to
- * whoever leads; while that is not known they wait, at most {@link #SIZE_MAX}. Confined to {@link
- * MetadataGroup}.
+ * Holds the commands that are waiting to be decided, and tracks those forwarded to another node.
+ * Commands go to the quorum leader; while it is unknown, up to {@link #SIZE_MAX} of them are
+ * queued. Only {@link MetadataGroup} may use this class.
  */
 final class CommandQueue {
 
-  /** More than a node's admin requests and registrations. */
+  /**
+   * The queue capacity, which exceeds a node's usual number of admin requests and registrations.
+   */
   static final int SIZE_MAX = 1_024;
 
-  /** Ticks without a leader after which other nodes are asked: they may have left this one out. */
+  /**
+   * The number of ticks without a known leader after which commands are forwarded to other nodes,
+   * because this node may have been removed from the quorum.
+   */
   private static final int LEADERLESS_TICKS_MAX = 20;
 
-  /** What is to be done about the commands that wait. */
+  /** What the caller must do next with the queued commands. */
   enum Next {
-    /** Nothing: there are none, or they are on their way to the leader. */
+    /** Nothing, because the queue is empty or its commands have been forwarded. */
     NONE,
-    /** This node leads. */
+    /** Decide them, because this node is the leader. */
     DECIDE,
-    /** There is no leader to ask. */
+    /** Wait, because no leader is available. */
     WAIT
   }
 
@@ -42,12 +47,15 @@ final class CommandQueue {
     this.forwarding = forwarding;
   }
 
-  /** Takes a command, or refuses it where too many wait. */
+  /** Enqueues a command, or rejects it if the queue is full. */
   void add(Request request) {
     if (waiting.size() < SIZE_MAX) {
       waiting.addLast(request);
     } else {
-      refuse(request, SIZE_MAX + " commands already wait for the metadata leader: try again later");
+      refuse(
+          request,
+          SIZE_MAX
+              + " commands are already waiting for the metadata quorum leader: try again later");
     }
   }
 
@@ -55,12 +63,12 @@ final class CommandQueue {
     return waiting.isEmpty();
   }
 
-  /** To be taken from by a leader. */
+  /** Returns the mutable queue, from which the leader removes commands. */
   ArrayDeque<Request> waiting() {
     return waiting;
   }
 
-  /** Sends the commands to another node's member, if one leads or may know who does. */
+  /** Forwards the queued commands if another node is the leader or may know the leader. */
   Next place(RaftCore raft, long nowNanos) {
     if (waiting.isEmpty()) {
       return Next.NONE;
@@ -88,28 +96,29 @@ final class CommandQueue {
   private void forward(int to, int epoch, long nowNanos) {
     for (Request request; (request = waiting.pollFirst()) != null; ) {
       if (request.asker() == Asker.Nobody.INSTANCE) {
-        continue; // The leader's own initiative is the next leader's now.
+        continue; // Drop the old leader's own commands; the new one issues its own.
       }
       if (request.hops() == 0) {
-        refuse(request, "The metadata leader changes too often: ask again");
+        refuse(request, "The metadata quorum leader is changing too often: retry the request");
       } else if (forwarding.isFull()) {
         refuse(
             request,
             Forwarding.SENT_MAX
-                + " commands already wait for an answer of the metadata leader: try again later");
+                + " commands are already waiting for a response from the metadata quorum leader:"
+                + " try again later");
       } else {
         peers.send(to, forwarding.forward(request, epoch, nowNanos));
       }
     }
   }
 
-  /** Nobody could be asked for too long. */
+  /** Rejects all queued commands, for example because no leader was available in time. */
   void refuseAll(String reason) {
     waiting.forEach(request -> refuse(request, reason));
     waiting.clear();
   }
 
-  /** Refuses all that wait, here or for an answer of another node. */
+  /** Rejects all commands, whether queued or forwarded. */
   void end(String reason) {
     refuseAll(reason);
     forwarding.end(reason);
@@ -128,7 +137,7 @@ final class CommandQueue {
     }
   }
 
-  /** Another leader, or another epoch of one, is known. */
+  /** Handles a new leader or epoch by requeueing the forwarded commands that are safe to retry. */
   void leaderChanged(RaftCore raft) {
     forwarding.lost(raft.epoch()).forEach(this::add);
   }
@@ -137,7 +146,7 @@ final class CommandQueue {
     forwarding.answered(answered, imageIndex);
   }
 
-  /** The image has come so far. */
+  /** Reports that the local image has advanced to this index. */
   void shown(long imageIndex) {
     forwarding.shown(imageIndex);
   }

@@ -10,15 +10,15 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * What Raft wants to be durable, on its way there, and the messages that must not leave before.
- * Whatever comes while a write is under way goes with the next one, and shares its flush. Confined
- * to {@link MetadataGroup}.
+ * Queues Raft's writes to the journal, and holds back the messages that must not be sent until
+ * those writes are durable. State that arrives while a write is in flight is batched into the next
+ * write and shares its flush. Only {@link MetadataGroup} may use this class.
  */
 final class Durability {
 
   /**
-   * Messages that wait for a disk that stands still. Further ones are as if the network had lost
-   * them, which members bear.
+   * The maximum number of messages held back while the disk is stalled. Further messages are
+   * dropped, which Raft tolerates like any network loss.
    */
   private static final int HELD_MAX = 4_096;
 
@@ -30,34 +30,37 @@ final class Durability {
   private List<Persist> unwritten = new ArrayList<>();
   private boolean isWriting;
 
-  /** Of the last {@link Persist} there was. */
+  /** The sequence number of the latest {@link Persist}. */
   private long newest;
 
-  /** Of the last that is durable. */
+  /** The sequence number of the latest durable {@link Persist}. */
   private long durable;
 
-  /** What was durable when {@link #standsStill} was last asked. */
+  /** The durable sequence number at the previous call of {@link #standsStill}. */
   private long seenDurable;
 
   /**
-   * @param network sends a message, or loses it
+   * Creates an empty queue.
+   *
+   * @param network sends a message on a best-effort basis
    */
   Durability(ActorRef<RaftJournal.Write> journal, Consumer<Envelope> network) {
     this.journal = journal;
     this.network = network;
   }
 
-  /** Whether something is not durable yet. */
+  /** Returns whether any state is not yet durable. */
   boolean isBusy() {
     return durable < newest;
   }
 
   /**
-   * Whether the disk keeps this member from speaking: something waits for it, and it has got
-   * nothing done since this was last asked.
+   * Returns whether the disk is stalled: a write is pending, and none has completed since the
+   * previous call.
    *
-   * <p>A leader's heartbeats wait for it too, though Raft would let them go. A leader that cannot
-   * write decides nothing, and it is by its silence that the others notice and elect one that can.
+   * <p>A leader's heartbeats are held back too, although Raft would allow sending them. A leader
+   * that cannot write cannot commit anything, and the missed heartbeats make the other voters elect
+   * one that can.
    */
   boolean standsStill() {
     boolean standsStill = isBusy() && durable == seenDurable;
@@ -65,7 +68,9 @@ final class Durability {
     return standsStill;
   }
 
-  /** Has the effects' part persisted, and their messages sent once all there was until now is. */
+  /**
+   * Persists the state in the effects, and sends their messages after all state so far is durable.
+   */
   void carryOut(Effects effects) {
     if (!effects.persist().isEmpty()) {
       newest = effects.persist().sequence();
@@ -81,7 +86,10 @@ final class Durability {
     }
   }
 
-  /** Everything up to a {@link Persist} is durable: sends what waited for that. */
+  /**
+   * Records that all state up to a sequence number is durable, and sends the messages that were
+   * waiting for it.
+   */
   void written(long sequence) {
     durable = sequence;
     isWriting = false;

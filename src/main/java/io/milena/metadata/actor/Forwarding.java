@@ -22,31 +22,40 @@ import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Commands that were asked for on this node and are decided on another: who asked, and answers that
- * wait until this node's image shows what they say. Confined to {@link MetadataGroup}.
+ * Tracks the commands that this node has forwarded to another node, and holds each response until
+ * the local image reflects it. Only {@link MetadataGroup} may use this class.
  */
 final class Forwarding {
 
-  /** Members that may pass a command on; more only while leadership moves faster than messages. */
+  /**
+   * The maximum number of times a command is forwarded. More hops would be needed only if
+   * leadership moved faster than the messages.
+   */
   static final int HOPS_MAX = 3;
 
-  /** Commands of this node that may be without an answer; further ones are refused. */
+  /** The maximum number of outstanding commands from this node. Further commands are rejected. */
   static final int SENT_MAX = 4_096;
 
-  /** In place of an epoch: sent to a node that may know the leader better. */
+  /** A placeholder epoch for a command sent to an arbitrary node, which may know the leader. */
   static final int TO_ANYONE = -1;
 
   private static final String LOST =
-      "The metadata leader changed before it answered; whether the command was decided is unknown";
+      "The metadata quorum leader changed before it responded; the outcome of the command is"
+          + " unknown";
 
   private static final String UNANSWERED =
-      "The metadata leader did not answer; whether the command was decided is unknown";
+      "The metadata quorum leader did not respond; the outcome of the command is unknown";
 
-  /** After so long the next node is asked, where any will do: the last one may be down. */
+  /**
+   * The delay before a command sent to an arbitrary node is retried on the next one, in case the
+   * first is down.
+   */
   private static final long NEXT_NODE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /**
-   * @param triedNanos when it was sent last
+   * A forwarded command that is awaiting its response.
+   *
+   * @param triedNanos the time of the latest attempt
    */
   private record Sent(Request request, int epoch, long sentNanos, long triedNanos) {}
 
@@ -60,9 +69,11 @@ final class Forwarding {
   private long nextRequestId;
 
   /**
-   * @param self where answers go
-   * @param firstRequestId one that no earlier life of this node has used
-   * @param timeout after which an answer is not waited for any more
+   * Creates a tracker without outstanding commands.
+   *
+   * @param self the recipient of responses
+   * @param firstRequestId a request ID that no earlier incarnation of this node has used
+   * @param timeout how long to wait for a response
    */
   Forwarding(ActorRef<Command> self, long firstRequestId, Duration timeout) {
     this.self = self;
@@ -70,19 +81,22 @@ final class Forwarding {
     this.nextRequestId = firstRequestId;
   }
 
-  /** Whether too many commands of this node wait for an answer, or for an image that shows it. */
+  /**
+   * Returns whether too many commands are waiting for a response, or for the image that reflects
+   * it.
+   */
   boolean isFull() {
     return sent.size() + waiting.size() >= SENT_MAX;
   }
 
   /**
-   * The message that passes a command on.
+   * Returns the message that forwards a command.
    *
-   * @param epoch of the leader that it goes to, or {@link #TO_ANYONE}
+   * @param epoch the epoch of the destination leader, or {@link #TO_ANYONE}
    */
   Forward forward(Request request, int epoch, long nowNanos) {
     return switch (request.asker()) {
-      // The node that it came from keeps the account, and gets the answer.
+      // The originating node tracks the request and receives the response directly.
       case Asker.Elsewhere(ActorRef<Command> member, long requestId) ->
           new Forward(member, requestId, request.command(), request.hops() - 1);
       case Asker.Here _, Asker.Nobody _ -> {
@@ -93,7 +107,10 @@ final class Forwarding {
     };
   }
 
-  /** What any node was asked for, has not answered, and does no harm if it is decided twice. */
+  /**
+   * Returns the retries that are due: idempotent commands that were sent to an arbitrary node and
+   * have had no response.
+   */
   List<Forward> again(long nowNanos) {
     List<Forward> again = new ArrayList<>();
     sent.replaceAll((requestId, each) -> {
@@ -108,7 +125,7 @@ final class Forwarding {
     return again;
   }
 
-  /** An answer came: passed on at once, or once the image is there that it speaks of. */
+  /** Delivers a response, or holds it until the local image reflects it. */
   void answered(Answered answered, long imageIndex) {
     Sent asked = sent.remove(answered.requestId());
     if (asked == null) {
@@ -123,8 +140,8 @@ final class Forwarding {
   }
 
   /**
-   * Whether there is something to be shown. A node whose registration is refused gets no image,
-   * ever, as the group takes it for none of its members.
+   * Returns whether the outcome must wait for an image. A node whose registration is rejected is
+   * not a quorum member, and never receives one.
    */
   private static boolean changesImage(Outcome outcome) {
     return switch (outcome) {
@@ -134,7 +151,7 @@ final class Forwarding {
     };
   }
 
-  /** The image has come so far. */
+  /** Delivers the responses that the image at this index reflects. */
   void shown(long imageIndex) {
     while (!waiting.isEmpty() && waiting.peek().imageIndex() <= imageIndex) {
       Waiting ready = waiting.poll();
@@ -143,9 +160,8 @@ final class Forwarding {
   }
 
   /**
-   * Gives up what was not answered in time, as the message or its answer was lost. Whoever asked
-   * has given up too: were it asked again in a later epoch, it would be decided long after its
-   * time.
+   * Fails the commands that have timed out because the request or the response was lost. Their
+   * callers have timed out as well, so a retry in a later epoch would apply a stale command.
    */
   void expire(long nowNanos) {
     sent.values()
@@ -159,9 +175,10 @@ final class Forwarding {
   }
 
   /**
-   * An epoch has begun: leaders of earlier ones answer nothing any more, but for one thing.
+   * Handles the start of an epoch. Leaders of earlier epochs no longer respond, except to a voter
+   * removal.
    *
-   * @return commands to be asked again, as deciding them twice does no harm; others are refused
+   * @return the idempotent commands, which should be retried; all others are failed
    */
   List<Request> lost(int epoch) {
     List<Request> again = new ArrayList<>();
@@ -182,7 +199,7 @@ final class Forwarding {
     return again;
   }
 
-  /** Nobody takes answers any more: refuses all that wait for one. */
+  /** Fails all outstanding commands, because responses can no longer be received. */
   void end(String reason) {
     Unavailable refusal = new Unavailable(reason);
     sent.values().forEach(each -> each.request().asker().tell(refusal, 0));
@@ -191,12 +208,15 @@ final class Forwarding {
     waiting.clear();
   }
 
-  /** A leader that is removed from the voters hands over first, and then says that it was. */
+  /**
+   * Returns whether the response may come from a former leader. A leader that is removed from the
+   * voters transfers leadership first, and responds afterwards.
+   */
   private static boolean isAnsweredLate(MetadataCommand<?> command) {
     return command instanceof MetadataCommand.ChangeVoter change && !change.votes();
   }
 
-  /** Whether the second decision on the same command is the first one's, or changes nothing. */
+  /** Returns whether the command is safe to decide twice. */
   private static boolean isRepeatable(MetadataCommand<?> command) {
     return command instanceof MetadataCommand.RegisterNode
         || command instanceof MetadataCommand.UnfenceNode

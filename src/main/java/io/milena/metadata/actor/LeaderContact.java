@@ -4,15 +4,14 @@ import io.milena.common.Clock;
 import java.time.Duration;
 
 /**
- * When this node last was in contact with the metadata leader, for parts of the node that must not
- * act on an image that may be long out of date. {@link MetadataGroup} keeps it up to date; anyone
- * may read it.
+ * Tracks this node's last contact with the quorum leader, for components that must not act on a
+ * stale image. {@link MetadataGroup} updates it, and any thread may read it.
  */
 public final class LeaderContact {
 
   private final Clock clock;
 
-  /** This node is the whole group: there is nobody to lose contact with. */
+  /** Whether this node is the only quorum member, and therefore cannot lose contact. */
   private volatile boolean alone;
 
   private volatile long lastNanos;
@@ -23,22 +22,25 @@ public final class LeaderContact {
   }
 
   /**
-   * Whether there was none for longer than this. A leader without its majority is none, also where
-   * it is this node.
+   * Returns whether there has been no contact for longer than the given time. A leader that has
+   * lost its majority does not count as contact, even if it is this node.
    */
   public boolean isLostFor(Duration time) {
     return timeUntilLostFor(time).isNegative();
   }
 
-  /** After how much more time without contact it {@link #isLostFor}; negative where it is. */
+  /**
+   * Returns the time left until {@link #isLostFor} becomes true, or a negative duration if it
+   * already is.
+   */
   public Duration timeUntilLostFor(Duration time) {
     return alone ? time : time.minusNanos(clock.monotonicNanos() - lastNanos);
   }
 
   /**
-   * The leader was heard, or this node leads.
+   * Records a message from the leader, or that this node is the leader.
    *
-   * @param silence for how long that leader has missed its majority
+   * @param silence how long that leader has been without contact with a majority
    */
   void renew(boolean isAlone, Duration silence) {
     alone = isAlone;

@@ -12,7 +12,10 @@ import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
 
-/** The state machine behind Raft: committed entries become images. Confined to one actor. */
+/**
+ * The Raft state machine, which applies committed entries to the metadata image. Only one actor may
+ * use an instance.
+ */
 final class MetadataApplication {
 
   private final MetadataPublisher publisher;
@@ -26,21 +29,21 @@ final class MetadataApplication {
     this.snapshotBytes = snapshotBytes;
   }
 
-  /** The image with every entry up to {@link #appliedIndex} in it. */
+  /** Returns the image with all entries up to {@link #appliedIndex} applied. */
   MetadataImage image() {
     return image;
   }
 
-  /** Index of the last entry applied, of whatever kind. */
+  /** Returns the index of the last applied entry, including entries without metadata records. */
   long appliedIndex() {
     return appliedIndex;
   }
 
-  /** A snapshot to be handed to Raft. */
-  @SuppressWarnings("ArrayRecordComponent") // bulk bytes, never changed
+  /** A snapshot to pass to Raft. */
+  @SuppressWarnings("ArrayRecordComponent") // The bytes are never modified.
   record Taken(long index, byte[] data) {}
 
-  /** Replaces the image by a snapshot's. */
+  /** Replaces the image with the one in a snapshot. */
   void install(Snapshot snapshot) {
     MetadataImage before = publisher.image();
     image =
@@ -69,7 +72,7 @@ final class MetadataApplication {
     return new LogPosition(entry.index(), entry.epoch());
   }
 
-  /** A snapshot of the image, once enough was applied since the last one. */
+  /** Returns a snapshot of the image if enough bytes have been applied since the previous one. */
   Optional<Taken> takeSnapshot() {
     if (bytesSinceSnapshot < snapshotBytes) {
       return Optional.empty();

@@ -15,7 +15,10 @@ import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
 
-/** {@link MetadataService} over this node's {@link MetadataGroup}. May be used from any thread. */
+/**
+ * Implements {@link MetadataService} on top of this node's {@link MetadataGroup}. This class is
+ * thread-safe.
+ */
 public final class MetadataClient implements MetadataService {
 
   private final ActorSystem<?> system;
@@ -24,8 +27,10 @@ public final class MetadataClient implements MetadataService {
   private final Duration timeout;
 
   /**
-   * @param publisher the one that was given to the group
-   * @param timeout how long a command may take
+   * Creates a client.
+   *
+   * @param publisher the publisher that the quorum member was created with
+   * @param timeout the maximum time to wait for a command's outcome
    */
   public MetadataClient(
       ActorSystem<?> system,
@@ -53,7 +58,7 @@ public final class MetadataClient implements MetadataService {
     if (command.sinceFormats() > ClusterFeatures.formats(image())) {
       return CompletableFuture.failedStage(
           new UnsupportedVersionException(
-              "The cluster works as an older release does, which knows nothing of this: once every node has the new one, run kafka-features.sh upgrade --feature %s=%d"
+              "The cluster's format version does not support this operation. Upgrade every node, then run kafka-features.sh upgrade --feature %s=%d"
                   .formatted(ClusterFeatures.FORMATS, command.sinceFormats())));
     }
     CompletionStage<MetadataGroup.Outcome> outcome =
@@ -65,7 +70,9 @@ public final class MetadataClient implements MetadataService {
     return outcome.handle((answer, failure) -> result(command, answer, failure));
   }
 
-  /** The group answers a command with the kind of reply that the command names. */
+  /**
+   * Converts an outcome to a reply. The cast is safe because each command declares its reply type.
+   */
   @SuppressWarnings("unchecked")
   private <R extends MetadataReply> R result(
       MetadataCommand<R> command,
@@ -78,11 +85,11 @@ public final class MetadataClient implements MetadataService {
       case null ->
           throw new CompletionException(
               new TimeoutException(
-                  "The metadata group did not decide "
+                  "The metadata quorum did not complete "
                       + command.getClass().getSimpleName()
                       + " within "
                       + timeout.toMillis()
-                      + " ms; whether it will is unknown",
+                      + " ms; the outcome is unknown",
                   failure));
     };
   }

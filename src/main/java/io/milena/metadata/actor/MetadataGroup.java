@@ -38,91 +38,99 @@ import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This node's member of the metadata group: runs {@link RaftCore}, decides commands while it leads,
- * and applies what is committed to the image of {@link MetadataPublisher}. One a node.
+ * This node's member of the metadata quorum. It runs {@link RaftCore}, decides commands while it is
+ * the leader, and publishes committed changes through {@link MetadataPublisher}. Each node has one.
  *
- * <p>What Raft must not forget is kept by {@link RaftJournal}. Messages wait for it ({@link
- * Durability}); images do not, as a majority has what is committed: nodes with slow disks learn no
- * later than others who leads. While a write is under way a leader lets commands wait, and decides
- * them as one batch with one write.
+ * <p>{@link RaftJournal} stores Raft's durable state. Outgoing messages wait for the journal (see
+ * {@link Durability}), but images do not, because committed entries are already stored by a
+ * majority. A node with a slow disk therefore learns of leader changes as early as the others.
+ * While a write is in flight, the leader queues commands and then decides them as one batch with
+ * one write.
  *
- * <p>Commands that come before a leader is there wait in a {@link CommandQueue}, for at most the
- * settings' {@code submitTimeout}; beyond that they are refused as {@link Unavailable}. A group of
- * one elects itself at once and needs no ticks: then no timer runs.
+ * <p>While there is no leader, commands wait in a {@link CommandQueue} for at most {@code
+ * submitTimeout}, and then fail as {@link Unavailable}. A single-member quorum elects itself
+ * immediately and runs no tick timer.
  */
 public final class MetadataGroup extends AbstractBehavior<MetadataGroup.Command> {
 
   /**
-   * Name of the child that takes what is large for this actor: remoting has a connection of its own
-   * for such receivers (large-message-destinations in milena-akka.conf).
+   * The name of the child actor that receives large messages for this actor. Remoting uses a
+   * separate connection for it (large-message-destinations in milena-akka.conf).
    */
   private static final String BULK = "bulk";
 
-  /** What comes while the journal is read at a start, other than commands; more is dropped. */
+  /**
+   * The maximum number of messages, other than metadata commands, that are stashed during journal
+   * recovery. Further messages are dropped.
+   */
   private static final int EARLY_MAX = 1_024;
 
   private static final Duration RESTART_BACKOFF_MIN = Duration.ofMillis(200);
   private static final Duration RESTART_BACKOFF_MAX = Duration.ofSeconds(5);
 
-  /** A disk that was full is looked at again so often. */
+  /** The delay before a restart after a journal failure, such as a full disk. */
   private static final Duration JOURNAL_BACKOFF = Duration.ofSeconds(1);
 
   private static final String RESTARTS =
-      "This node's metadata member begins anew; whether the command was decided is unknown";
+      "This node's metadata quorum member is restarting; the outcome of the command is unknown";
 
-  /** What the member is told. */
+  /** A message to the quorum member. */
   public sealed interface Command {}
 
-  /** What members on different nodes say to each other. */
+  /** A message between members on different nodes. */
   public sealed interface Remote extends Command, ClusterMessage {}
 
-  /** Somebody on this node asks for a change. */
+  /** Submits a command from this node. */
   public record Submit(MetadataCommand<?> command, ActorRef<Outcome> replyTo) implements Command {}
 
-  /** A message of another member's Raft arrived. */
+  /** Delivers a Raft message from another member. */
   public record Receive(int from, Message message) implements Remote {}
 
   /**
-   * Somebody on another node asks for a change.
+   * Submits a command from another node.
    *
-   * @param from that node's member, which gets {@link Answered}
-   * @param requestId to be returned
-   * @param hops how many more members may pass it on to the leader
+   * @param from the originating member, which receives {@link Answered}
+   * @param requestId the ID to return in the response
+   * @param hops how many more times the command may be forwarded toward the leader
    */
   public record Forward(
       ActorRef<Command> from, long requestId, MetadataCommand<?> command, int hops)
       implements Remote {}
 
   /**
-   * What became of a {@link Forward}.
+   * The response to a {@link Forward}.
    *
-   * @param imageIndex of an image that shows it
+   * @param imageIndex the index of an image that reflects the outcome
    */
   public record Answered(long requestId, Outcome outcome, long imageIndex) implements Remote {}
 
-  /** A member's process, which was registered with this epoch, is gone for certain. */
+  /** Reports that the process registered with this node epoch is known to have exited. */
   public record PeerGone(int nodeId, long nodeEpoch) implements Command {}
 
-  /** The group shall change, if this node leads it; refusals show in the status only. */
+  /**
+   * Changes the membership if this node is the leader. There is no reply, so a rejection is visible
+   * only in the status.
+   */
   public record ChangeMembership(MembershipChange change) implements Command {}
 
-  /** Leadership shall go to another voter, if this node has it. */
+  /** Transfers leadership to another voter if this node is the leader. */
   public record TransferLeadership(int toNodeId) implements Command {}
 
-  /** How the group looks from here. */
+  /** Requests this member's view of the quorum. */
   public record GetStatus(ActorRef<RaftStatus> replyTo) implements Command {}
 
   /**
-   * How the group looks from its leader, wherever that is.
+   * Requests the leader's view of the quorum.
    *
-   * @param hops how many more members may pass it on
+   * @param hops how many more times the request may be forwarded
    */
   public record GetLeaderStatus(ActorRef<LeaderStatus> replyTo, int hops) implements Remote {}
 
   /**
-   * How the group looks from its leader, or from a member that knows none.
+   * The leader's view of the quorum, or that of a member that knows no leader.
    *
-   * @param silentMs for how long nothing was heard of each node; without those never heard of
+   * @param silentMs the milliseconds since the last message from each node; nodes that have never
+   *     sent one are omitted
    */
   public record LeaderStatus(RaftStatus status, Map<Integer, Long> silentMs)
       implements ClusterMessage {
@@ -132,49 +140,50 @@ public final class MetadataGroup extends AbstractBehavior<MetadataGroup.Command>
   }
 
   /**
-   * What earlier lives left behind.
+   * The state recovered from the journal.
    *
-   * @param journal who says so: a member that has begun anew may still hear of its last one
+   * @param journal the sender; a restarted member may still receive messages from its previous
+   *     journal actor
    */
   record Recovered(ActorRef<RaftJournal.Write> journal, DurableState state) implements Command {}
 
   /**
-   * Everything up to a {@link io.milena.raft.Persist} is durable.
+   * Reports that all state up to a {@link io.milena.raft.Persist} is durable.
    *
-   * @param journal who says so
+   * @param journal the sender
    */
   record Written(ActorRef<RaftJournal.Write> journal, long sequence) implements Command {}
 
   enum Internal implements Command {
-    /** Decide what waits: sent once for everything that waits in the mailbox. */
+    /** Decides the queued commands. One message covers all commands ahead of it in the mailbox. */
     DECIDE,
     TICK,
-    /** Looks for commands that waited too long. */
+    /** Fails the commands that have waited too long for a leader. */
     EXPIRE
   }
 
   /**
-   * A command, wherever it was asked for.
+   * A local or forwarded command, with its originator.
    *
-   * @param hops how many more members may pass it on
+   * @param hops how many more times the command may be forwarded
    */
   record Request(MetadataCommand<?> command, Asker asker, int hops) {}
 
-  /** What became of a command. */
+  /** The outcome of a command. */
   public sealed interface Outcome {}
 
-  /** It was decided, and what it led to is committed and applied here. */
+  /** The command was decided, and its records are committed and applied on this node. */
   public record Decided(MetadataReply reply) implements Outcome {}
 
-  /** No leader could be asked, or it lost its leadership meanwhile. */
+  /** No leader was available, or the leader lost its leadership while it handled the command. */
   public record Unavailable(String reason) implements Outcome {}
 
-  /** The journal's actor has ended, and with it this life of the member. */
+  /** Signals that the journal actor has stopped, which forces the member to restart. */
   private static final class JournalEnded extends RuntimeException {
     private static final long serialVersionUID = 1;
 
     JournalEnded() {
-      super("the metadata journal takes nothing more");
+      super("The metadata journal has stopped accepting writes");
     }
   }
 
@@ -194,23 +203,24 @@ public final class MetadataGroup extends AbstractBehavior<MetadataGroup.Command>
   private final ActorRef<RaftJournal.Write> journal;
   private final Durability durability;
 
-  /** Built once the journal has shown what is durable. */
+  /** The Raft state machine; null until journal recovery has completed. */
   private @Nullable RaftCore core;
 
   private final ArrayDeque<Effects> outstanding = new ArrayDeque<>();
   private boolean decideIsSent;
 
   /**
-   * Starts anew from its journal whenever it fails, be it the journal or a broken invariant.
+   * Creates the member. It restarts from its journal after any failure, whether a journal error or
+   * an invariant violation.
    *
-   * @param publisher gets every image that this node has applied
+   * @param publisher receives every image that this node applies
    */
   public static Behavior<Command> create(
       MetadataGroupSettings settings,
       MetadataPublisher publisher,
       LeaderContact contact,
       Peers peers) {
-    // Each life draws its own: requests are told apart by numbers that begin with it.
+    // Each restart draws a new seed, so that its request IDs differ from the previous ones.
     SplittableRandom seeds = new SplittableRandom(settings.seed());
     Behavior<Command> member =
         Behaviors.setup(context ->
@@ -231,7 +241,7 @@ public final class MetadataGroup extends AbstractBehavior<MetadataGroup.Command>
         Behaviors.supervise(member)
             .onFailure(
                 JournalEnded.class,
-                // Akka and the journal have said why.
+                // Akka and the journal have already logged the cause.
                 SupervisorStrategy.restartWithBackoff(JOURNAL_BACKOFF, JOURNAL_BACKOFF, 0)
                     .withLoggingEnabled(false));
     return Behaviors.supervise(overJournal)
@@ -315,14 +325,17 @@ public final class MetadataGroup extends AbstractBehavior<MetadataGroup.Command>
     }
   }
 
-  /** The next life knows of nobody who has asked this one: they are to ask again. */
+  /**
+   * Fails all pending commands, which the restarted member would not know about. Callers must
+   * retry.
+   */
   private Behavior<Command> onRestart() {
     commands.end(RESTARTS);
     proposals.end(RESTARTS);
     return this;
   }
 
-  /** Whoever watches over the journal ends the node. */
+  /** Publishes a journal failure, which makes the journal's supervisor stop the node. */
   private Behavior<Command> endNode(LostEntriesException lost) {
     var system = Adapter.toClassic(getContext().getSystem());
     Path directory = Path.of(system.settings().config().getString("milena.journal.dir"));
@@ -330,7 +343,10 @@ public final class MetadataGroup extends AbstractBehavior<MetadataGroup.Command>
     return Behaviors.stopped();
   }
 
-  /** What other members said meanwhile is as if the network had lost it, which they bear. */
+  /**
+   * Buffers a message during recovery. Raft messages are dropped, which Raft tolerates like any
+   * network loss.
+   */
   private void keepForLater(Command command) {
     switch (command) {
       case Receive _ -> {}
@@ -365,9 +381,10 @@ public final class MetadataGroup extends AbstractBehavior<MetadataGroup.Command>
   }
 
   /**
-   * Lets the others know that this life of the node is there. Akka's remoting refuses to send to a
-   * node whose last life was removed until it hears of the next one; a learner, which asks for no
-   * votes, might speak with one of them only, and the leader could not answer.
+   * Announces this incarnation to all known nodes. Akka remoting does not send to a node whose
+   * previous incarnation was removed until it receives a message from the new one. A learner
+   * requests no votes and might contact only one node, so the leader would otherwise be unable to
+   * respond to it.
    */
   private void greet() {
     ActorRef<LeaderStatus> nobody = getContext().getSystem().ignoreRef();
@@ -411,12 +428,13 @@ public final class MetadataGroup extends AbstractBehavior<MetadataGroup.Command>
 
   private RaftCore core() {
     if (core == null) {
-      throw new IllegalStateException("no command is handled before recovery is completed");
+      throw new IllegalStateException(
+          "Cannot handle commands before journal recovery has completed");
     }
     return core;
   }
 
-  /** The effects are carried out in their turn. */
+  /** Passes an input to Raft, and queues the effects to be carried out in order. */
   private Effects step(Input input) {
     Effects effects = core().step(input);
     outstanding.addLast(effects);
@@ -458,7 +476,7 @@ public final class MetadataGroup extends AbstractBehavior<MetadataGroup.Command>
     }
   }
 
-  /** Word of an earlier life is late, and says nothing of the one that is registered now. */
+  /** Handles a process exit. A late report about an earlier incarnation is ignored. */
   private void onPeerGone(int nodeId, long nodeEpoch) {
     NodeImage registered = application.image().nodes().get(nodeId);
     if (registered == null || registered.nodeEpoch() <= nodeEpoch) {
@@ -476,12 +494,18 @@ public final class MetadataGroup extends AbstractBehavior<MetadataGroup.Command>
     }
   }
 
-  /** For how long the leader, be it this member, has missed its majority. */
+  /**
+   * Returns how long the leader, which may be this member, has been without contact with a
+   * majority.
+   */
   private Duration silence() {
     return Duration.ofNanos(settings.tickInterval().toNanos() * core().ticksSilent());
   }
 
-  /** Whatever comes is judged by the time at which it comes, however long the timer rests. */
+  /**
+   * Delivers the ticks that are due before each message, so that Raft's clock is current regardless
+   * of the timer interval.
+   */
   private void passTime() {
     for (int due = ticking.due(clock.monotonicNanos()); due > 0; due--) {
       step(new Input.Tick());
@@ -492,7 +516,8 @@ public final class MetadataGroup extends AbstractBehavior<MetadataGroup.Command>
     ticking.timerIsOff();
     long ranNanos = ticking.takeRun();
     if (!durability.standsStill()) {
-      // Else nobody has heard this member, and their silence is its own.
+      // While the disk is stalled this member sends nothing, so missing responses are not the other
+      // nodes' fault.
       upkeep.pass(ranNanos, application.image());
     }
     commands.tick(core(), clock.monotonicNanos());
@@ -502,7 +527,7 @@ public final class MetadataGroup extends AbstractBehavior<MetadataGroup.Command>
     adjustTicks();
   }
 
-  /** What must happen when another leader, or another epoch of one, comes to be known. */
+  /** Updates the leader contact, and handles a change of the known leader or epoch. */
   private void noteLeader() {
     RaftCore raft = core();
     if (raft.isLeader()) {
@@ -515,7 +540,7 @@ public final class MetadataGroup extends AbstractBehavior<MetadataGroup.Command>
     }
   }
 
-  /** The leader's own initiative. */
+  /** Issues the fence commands and membership changes that the leader initiates itself. */
   private void doUpkeep() {
     RaftCore raft = core();
     if (!raft.isLeaderUpToDate()) {
@@ -532,7 +557,10 @@ public final class MetadataGroup extends AbstractBehavior<MetadataGroup.Command>
     }
   }
 
-  /** A leader without others has no silence to notice and no heartbeat to send. */
+  /**
+   * Schedules the next tick. The leader of a single-member quorum needs none, because it has no
+   * heartbeats to send or monitor.
+   */
   private void adjustTicks() {
     if (core().isLeader() && core().membership().members().size() == 1) {
       timers.cancel(Internal.TICK);
@@ -545,7 +573,7 @@ public final class MetadataGroup extends AbstractBehavior<MetadataGroup.Command>
     }
   }
 
-  /** Commands that wait go to whoever leads, if that is known. */
+  /** Routes the queued commands to the leader, or starts their timeout if it is unknown. */
   private void place() {
     switch (commands.place(core(), clock.monotonicNanos())) {
       case NONE -> {}
@@ -566,10 +594,10 @@ public final class MetadataGroup extends AbstractBehavior<MetadataGroup.Command>
   }
 
   private void decide() {
-    // The core counts entries as applied once it has handed them out: the image must have them.
+    // Raft counts entries as applied once it has returned them, so apply them to the image first.
     carryOut();
     RaftCore raft = core();
-    // What comes during a write is one batch after it.
+    // Commands that arrive during a write are decided as one batch after it.
     if (commands.isEmpty() || durability.isBusy() || !raft.takesProposals()) {
       return;
     }
@@ -582,14 +610,17 @@ public final class MetadataGroup extends AbstractBehavior<MetadataGroup.Command>
     }
   }
 
-  /** Askers have given up by now, or will soon: whoever came in between asks again. */
+  /**
+   * Fails all queued commands if there is still no leader. Callers that arrived after the timer
+   * started are failed early, and must retry.
+   */
   private void expire() {
     if (core().isLeaderUpToDate()) {
       sendDecide();
       return;
     }
     commands.refuseAll(
-        "No metadata leader within "
+        "No metadata quorum leader was available within "
             + settings.submitTimeout().toMillis()
             + " ms: a majority of the voters "
             + core().membership().voters()

@@ -8,24 +8,26 @@ import java.util.Map;
 import java.util.function.Supplier;
 
 /**
- * How a member of the metadata group runs.
+ * The settings of a metadata quorum member.
  *
- * @param raft limits and times; names the node
- * @param initialMembership what a node without a journal starts with: the same on all first voters,
- *     or {@link Membership#EMPTY} on a node that joins later
- * @param nodeConfig the node's configuration file, under Kafka's names
- * @param seed of election timeouts and request ids; different in each life of the process
- * @param tickInterval one tick of {@code raft}
+ * @param raft the node ID and Raft's limits and timeouts
+ * @param initialMembership the membership of a node without a journal: identical on all initial
+ *     voters, or {@link Membership#EMPTY} on a node that joins later
+ * @param nodeConfig the node's static configuration, keyed by Kafka's names
+ * @param seed the seed for election timeouts and request IDs, which must differ for each
+ *     incarnation
+ * @param tickInterval the duration of one Raft tick
  * @param submitTimeout how long a command may wait for a leader
- * @param silenceTimeout after which the leader fences a node that it does not hear of; zero: never
- * @param votersTarget how many nodes the leader lets vote ({@link
- *     io.milena.metadata.MembershipPlan}); 0 where the group changes on demand only
- * @param snapshotBytes of entries after which the image is written as a snapshot
- * @param signsOfLife of other nodes, by what else they say to this one
- * @param loadBySet the load of each replica set, as {@link io.milena.metadata.DecisionContext} has
- *     it
- * @param journalPluginId Akka Persistence journal, empty for the configured default
- * @param snapshotPluginId Akka Persistence snapshot store, empty for the configured default
+ * @param silenceTimeout how long a node may miss heartbeats before the leader fences it; zero
+ *     disables this
+ * @param votersTarget the desired number of voters (see {@link io.milena.metadata.MembershipPlan});
+ *     0 if the membership changes only on request
+ * @param snapshotBytes the size of applied entries after which a snapshot is taken
+ * @param signsOfLife tracks the activity of other nodes outside the quorum's messages
+ * @param loadBySet supplies the load of each replica set; see {@link
+ *     io.milena.metadata.DecisionContext}
+ * @param journalPluginId the Akka Persistence journal, or empty for the configured default
+ * @param snapshotPluginId the Akka Persistence snapshot store, or empty for the configured default
  */
 public record MetadataGroupSettings(
     RaftConfig raft,
@@ -42,14 +44,16 @@ public record MetadataGroupSettings(
     String journalPluginId,
     String snapshotPluginId) {
 
-  /** Replaying this much takes some tens of milliseconds at a start. */
+  /**
+   * The default snapshot interval. Replaying this many bytes at startup takes tens of milliseconds.
+   */
   public static final long DEFAULT_SNAPSHOT_BYTES = 4L * 1024 * 1024;
 
   public MetadataGroupSettings {
     nodeConfig = Map.copyOf(nodeConfig);
   }
 
-  /** Of a node that is the first of a new group, with default limits and plugins. */
+  /** Returns the settings for the only voter of a new quorum, with default limits and plugins. */
   public static MetadataGroupSettings ofSoleVoter(
       int nodeId, Map<String, String> nodeConfig, long seed) {
     return new MetadataGroupSettings(

@@ -19,59 +19,61 @@ import java.util.List;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * A leader's work in progress: commands become batches, each one entry of the log, decided against
- * the image with everything appended so far; replies wait until their entry is applied. Confined to
- * {@link MetadataGroup}.
+ * The quorum leader's in-flight state. Commands are decided in batches, against an image that
+ * includes all appended entries. Each batch becomes one log entry, and its replies are held until
+ * that entry is applied. Only {@link MetadataGroup} may use this class.
  */
 final class MetadataLeadership {
 
   /**
-   * Records after which a batch is closed. The largest single command makes some ten thousand; the
-   * next batch follows at once.
+   * The number of records at which a batch is closed; the next batch follows immediately. The
+   * largest single command produces about ten thousand records.
    */
   static final int BATCH_RECORDS_MAX = 1_000;
 
   /**
-   * Within Akka's {@code maximum-large-frame-size}: a larger entry would reach no follower, nor any
-   * behind it.
+   * The maximum entry size, which must fit Akka's {@code maximum-large-frame-size}. A larger entry
+   * could not be replicated, and would block all later entries.
    */
   static final int BATCH_BYTES_MAX = 4_000_000;
 
   private static final String LOST =
-      "The metadata leader changed before the command was committed; whether it will be is unknown";
+      "The metadata quorum leader changed before the command was committed; the outcome is unknown";
 
   private final DecisionContext context;
   private MetadataImage newest = MetadataImage.EMPTY;
   private int epoch = -1;
   private LogPosition lastAppended = LogPosition.START;
 
-  /** Replies that wait for an entry to be applied, in order of index. */
+  /** The replies that are waiting for their entry to be applied, in index order. */
   private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
 
   MetadataLeadership(DecisionContext context) {
     this.context = context;
   }
 
-  /** A command and what was decided about it. */
+  /** A request and its reply. */
   record Answer(Request request, MetadataReply reply) {}
 
   /**
-   * @param answers in the order of the commands
-   * @param records of all of them; empty if nothing changes
-   * @param image with the records applied
+   * A batch of decided commands.
+   *
+   * @param answers the replies, in command order
+   * @param records the records of all commands; empty if nothing changes
+   * @param image the image with the records applied
    */
   record Batch(List<Answer> answers, List<MetadataRecord> records, MetadataImage image) {}
 
   private record Waiting(LogPosition position, List<Answer> answers) {}
 
-  /** Whether an epoch's work has begun. */
+  /** Returns whether {@link #begin} has been called for this epoch. */
   boolean isOf(int currentEpoch) {
     return epoch == currentEpoch;
   }
 
   /**
-   * Begins an epoch whose leader has applied everything before it: what still waits from an earlier
-   * one is not in the log any more.
+   * Begins an epoch, after the leader has applied all earlier entries. Replies still pending from
+   * an earlier epoch fail, because their entries are no longer in the log.
    */
   void begin(int newEpoch, MetadataImage applied) {
     refuseWaiting(LOST);
@@ -80,15 +82,15 @@ final class MetadataLeadership {
     lastAppended = LogPosition.START;
   }
 
-  /** Refuses those whose entry was not applied. */
+  /** Fails all requests whose entry has not been applied. */
   void refuseWaiting(String reason) {
     waiting.forEach(lost -> refuse(lost.answers(), reason));
     waiting.clear();
   }
 
   /**
-   * Decides as many of the commands as fit a batch, and takes them from the queue. Ends before a
-   * change of voters, which is an entry of its own.
+   * Removes and decides as many commands as fit in one batch. The batch ends before a voter change,
+   * which needs its own entry.
    */
   Batch decide(ArrayDeque<Request> commands) {
     List<Answer> answers = new ArrayList<>();
@@ -107,7 +109,7 @@ final class MetadataLeadership {
     return new Batch(answers, records, image);
   }
 
-  /** What there is to say about a change of voters before Raft is asked. */
+  /** Validates a voter change before it is proposed to Raft. */
   MembershipPlan.Requested requested(
       MetadataCommand.ChangeVoter command, Membership now, int votersTarget) {
     MetadataReply.Done checked =
@@ -117,13 +119,13 @@ final class MetadataLeadership {
         : new MembershipPlan.Requested.Refused(checked);
   }
 
-  /** A reply waits for an entry that changes no image. */
+  /** Holds a reply until an entry that does not change the image is applied. */
   void waitFor(LogPosition position, Answer answer) {
     lastAppended = position;
     waiting.addLast(new Waiting(position, List.of(answer)));
   }
 
-  /** A batch is in the log: what follows is decided on top of it. */
+  /** Records that a batch was appended, so that later commands are decided against its image. */
   void appended(Batch batch, LogPosition position) {
     newest = batch.image();
     lastAppended = position;
@@ -131,9 +133,11 @@ final class MetadataLeadership {
   }
 
   /**
-   * Replies that changed nothing wait for what they were decided on.
+   * Holds the replies of commands that changed nothing until the entries that they were decided
+   * against are applied.
    *
-   * @return whether there is something to wait for; else the caller must confirm its leadership
+   * @return false if those entries are already applied, in which case the caller must confirm its
+   *     leadership before it replies
    */
   boolean waitForNewest(List<Answer> answers, long appliedIndex) {
     if (lastAppended.index() <= appliedIndex) {
@@ -144,9 +148,10 @@ final class MetadataLeadership {
   }
 
   /**
-   * An entry was applied: answers those that waited for it, or for one it took the place of.
+   * Sends the replies that were waiting for an applied entry, and fails those whose entry was
+   * overwritten.
    *
-   * @param imageIndex of the image that shows it
+   * @param imageIndex the index of the image that reflects the entry
    */
   void applied(LogPosition position, long imageIndex) {
     while (!waiting.isEmpty() && waiting.getFirst().position().index() <= position.index()) {

@@ -10,11 +10,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The newest image of this node, and those who want to know when it changes. {@link MetadataGroup}
- * publishes; anyone may read and subscribe.
+ * Holds this node's latest metadata image and notifies listeners when it changes. {@link
+ * MetadataGroup} publishes images, and any thread may read them or subscribe.
  *
- * <p>One lock orders publications and subscriptions, so that a listener misses no change and sees
- * none twice; it is held while listeners run, which therefore must not wait for the metadata group.
+ * <p>One lock orders publications and subscriptions, so that a listener sees each change exactly
+ * once. The lock is held while listeners run, so they must not wait for the metadata quorum.
  */
 public final class MetadataPublisher {
 
@@ -23,14 +23,14 @@ public final class MetadataPublisher {
   private final List<MetadataListener> listeners = new ArrayList<>();
   private volatile MetadataImage image = MetadataImage.EMPTY;
 
-  /** The newest image; never null. */
+  /** Returns the latest image, which is never null. */
   public MetadataImage image() {
     return image;
   }
 
   /**
-   * Calls the listener for every change from now on; and once before that, on this thread, with
-   * everything there is, unless there is nothing yet.
+   * Registers a listener for all subsequent changes. Unless the image is still empty, the listener
+   * is first called on this thread with the entire current image.
    */
   public synchronized void subscribe(MetadataListener listener) {
     if (image.appliedIndex() > 0) {
@@ -40,8 +40,8 @@ public final class MetadataPublisher {
   }
 
   /**
-   * Makes an image visible, then tells the listeners. An image that is not newer is ignored: a
-   * restarted group applies again what was published before.
+   * Makes an image visible, then notifies the listeners. An image that is not newer is ignored,
+   * because a restarted member replays entries that were already published.
    */
   synchronized void publish(MetadataDelta delta, MetadataImage next) {
     if (next.appliedIndex() <= image.appliedIndex()) {
@@ -56,15 +56,18 @@ public final class MetadataPublisher {
     }
   }
 
-  /** One listener's failure must not keep the others, nor the group, from going on. */
+  /**
+   * Calls a listener and logs its failure, so that the other listeners and the quorum member are
+   * not affected.
+   */
   private static void call(
       MetadataListener listener, MetadataListener told, MetadataDelta delta, MetadataImage image) {
     try {
       told.onImage(delta, image);
     } catch (RuntimeException e) {
       LOG.error(
-          "Metadata listener {} failed at image {}: what it maintains may be out of date until the"
-              + " node is restarted",
+          "Metadata listener {} failed on image {}. Its state may be stale until the node is"
+              + " restarted",
           listener,
           image.appliedIndex(),
           e);

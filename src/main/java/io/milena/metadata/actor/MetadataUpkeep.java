@@ -20,8 +20,8 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * What the metadata leader does without being asked: fences nodes that are gone, and brings the
- * group in line with who is registered. Confined to {@link MetadataGroup}.
+ * The quorum leader's background work: fencing failed nodes, and adjusting the quorum's membership
+ * to the registered nodes. Only {@link MetadataGroup} may use this class.
  */
 final class MetadataUpkeep {
 
@@ -38,7 +38,10 @@ final class MetadataUpkeep {
     this.liveness = new NodeLiveness(settings.raft().nodeId(), settings.silenceTimeout().toNanos());
   }
 
-  /** Time has passed in which this node ran and was heard. */
+  /**
+   * Advances the liveness clock by a period in which this node was running and able to send
+   * messages.
+   */
   void pass(long nanos, MetadataImage image) {
     liveness.pass(nanos);
     settings.signsOfLife().take().forEach(liveness::saw);
@@ -49,7 +52,7 @@ final class MetadataUpkeep {
     liveness.heard(nodeId);
   }
 
-  /** For how long each node was not heard of. */
+  /** Returns the milliseconds since the last message from each node. */
   Map<Integer, Long> silentMs() {
     return liveness.silentMs();
   }
@@ -59,9 +62,9 @@ final class MetadataUpkeep {
   }
 
   /**
-   * Takes note of who leads.
+   * Records the current leader.
    *
-   * @return whether that is another leader, or another epoch, than at the last call
+   * @return whether the leader or the epoch has changed since the previous call
    */
   boolean noteLeader(RaftCore raft) {
     int now = raft.leaderId();
@@ -80,21 +83,21 @@ final class MetadataUpkeep {
     boolean isAlone = raft.isLeader() && raft.membership().members().size() == 1;
     if (!isAlone) {
       LOG.info(
-          "Node {} leads the metadata group{}",
-          now == raft.nodeId() ? now + " (this one)" : now,
-          isFirst ? "" : " now, in epoch " + epoch);
+          "Node {} is the metadata quorum leader{}",
+          now == raft.nodeId() ? now + " (this node)" : now,
+          isFirst ? "" : " as of epoch " + epoch);
     }
     return true;
   }
 
-  /** What the leader asks of itself. */
+  /** Returns the fence commands that the leader should submit now. */
   List<MetadataCommand<?>> commands(MetadataImage image) {
     List<MetadataCommand<?>> commands = new ArrayList<>();
     for (NodeLiveness.Verdict verdict : liveness.verdicts(image)) {
       NodeImage node = image.nodes().get(verdict.command().nodeId());
       LOG.atLevel(node != null && node.controlledShutdown() ? Level.INFO : Level.WARN)
           .log(
-              "Node {} {}: fencing it, others lead in its place",
+              "Node {} {}: fencing it and moving its leaderships to other nodes",
               verdict.command().nodeId(),
               verdict.reason());
       commands.add(verdict.command());
@@ -102,7 +105,7 @@ final class MetadataUpkeep {
     return commands;
   }
 
-  /** The next change of the group, if one is due and none is under way. */
+  /** Returns the next membership change, if one is needed and none is in progress. */
   Optional<MembershipChange> membershipChange(MetadataImage image, RaftCore raft) {
     if (settings.votersTarget() == 0 || raft.isMembershipChanging()) {
       return Optional.empty();

@@ -2,19 +2,19 @@ package io.milena.metadata.actor;
 
 import java.util.List;
 
-/** How a member of the metadata group reaches the others. */
+/** The transport through which a metadata quorum member reaches the other members. */
 public interface Peers {
 
-  /** Sends if it can and returns at once; losing a message does no harm. */
+  /** Sends a message without blocking. Delivery is not guaranteed, and callers tolerate loss. */
   void send(int nodeId, MetadataGroup.Remote message);
 
   /**
-   * Nodes to ask while this one knows no leader, as it is not a member yet or not any more; without
-   * itself.
+   * Returns the other nodes to contact while this node knows no leader, because it is not yet or no
+   * longer a member.
    */
   List<Integer> contacts();
 
-  /** Of a group of one: there is nobody. */
+  /** Returns the transport of a single-member quorum, which has no peers. */
   static Peers none() {
     return new Peers() {
       @Override

@@ -21,12 +21,12 @@ import java.util.function.Function;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * What a leader asks of Raft for the commands that it decides: an entry of the log, a change of the
- * voters, or, where nothing changes, whether it still leads. Confined to {@link MetadataGroup}.
+ * Turns the leader's decisions into Raft inputs: a log entry, a voter change or, if nothing
+ * changes, a confirmation of leadership. Only {@link MetadataGroup} may use this class.
  */
 final class Proposals {
 
-  /** In place of an id, for a proposal whose outcome nobody waits for. */
+  /** The ID of a proposal whose outcome is not awaited. */
   static final long OF_NOBODY = 0;
 
   private final MetadataLeadership leadership;
@@ -37,7 +37,9 @@ final class Proposals {
   private long nextId = OF_NOBODY + 1;
 
   /**
-   * @param raft takes an input, and carries out the effects in their turn
+   * Creates an instance without pending proposals.
+   *
+   * @param raft passes an input to Raft and queues its effects
    */
   Proposals(
       MetadataLeadership leadership,
@@ -51,9 +53,9 @@ final class Proposals {
   }
 
   /**
-   * Decides as many of the commands as make one entry of the log, and takes them from the queue.
+   * Removes and decides as many queued commands as fit in one log entry.
    *
-   * @param membership the newest
+   * @param membership the latest membership
    */
   void decide(ArrayDeque<Request> commands, Membership membership) {
     if (commands.getFirst().command() instanceof MetadataCommand.ChangeVoter change) {
@@ -101,10 +103,12 @@ final class Proposals {
   private static String reasonOf(ProposalOutcome.Reason reason) {
     return switch (reason) {
       case NOT_CAUGHT_UP ->
-          "The node has not caught up with the metadata log: is it running? Ask again once it has";
-      case CHANGE_IN_PROGRESS -> "Another change of the metadata group is under way: ask again";
+          "The node has not caught up with the metadata log. Check that it is running, and retry"
+              + " after it has caught up";
+      case CHANGE_IN_PROGRESS ->
+          "Another change to the metadata quorum's membership is in progress: retry the request";
       case NOT_LEADER, TRANSFERRING, TOO_MUCH_UNCOMMITTED, NO_SUCH_CHANGE ->
-          "The metadata group takes no change now (" + reason + "): ask again";
+          "The metadata quorum cannot accept changes right now (" + reason + "): retry the request";
     };
   }
 
@@ -114,7 +118,7 @@ final class Proposals {
     if (entry.length > MetadataLeadership.BATCH_BYTES_MAX) {
       MetadataLeadership.refuse(
           batch.answers(),
-          "A change of %d bytes is too large for the metadata group: ask for less at a time"
+          "A change of %d bytes is too large for the metadata log: split the request into smaller ones"
               .formatted(entry.length));
       return;
     }
@@ -124,12 +128,16 @@ final class Proposals {
         case ProposalOutcome.Appended appended -> leadership.appended(batch, appended.position());
         case ProposalOutcome.Refused refused ->
             MetadataLeadership.refuse(
-                batch.answers(), "The metadata group takes no change now: " + refused.reason());
+                batch.answers(),
+                "The metadata quorum cannot accept changes right now: " + refused.reason());
       }
     }
   }
 
-  /** A reply that changes nothing still must not come from a leader that has been deposed. */
+  /**
+   * Replies after leadership is confirmed. Even a reply that changes nothing must not come from a
+   * deposed leader.
+   */
   private void answerOnceConfirmed(List<MetadataLeadership.Answer> answers) {
     if (!leadership.waitForNewest(answers, application.appliedIndex())) {
       long readId = nextId++;
@@ -138,14 +146,14 @@ final class Proposals {
     }
   }
 
-  /** Nothing will become of what was asked of Raft, as far as can be known here. */
+  /** Fails all pending proposals and reads, whose outcome this member will never learn. */
   void end(String reason) {
     leadership.refuseWaiting(reason);
     reads.values().forEach(answers -> MetadataLeadership.refuse(answers, reason));
     reads.clear();
   }
 
-  /** What became of a confirmation. */
+  /** Handles the outcome of a leadership confirmation. */
   void onRead(ReadOutcome outcome) {
     List<MetadataLeadership.Answer> answers = reads.remove(outcome.readId());
     if (answers == null) {
@@ -156,7 +164,8 @@ final class Proposals {
           MetadataLeadership.answer(answers, application.image().appliedIndex());
       case ReadOutcome.Refused _ ->
           MetadataLeadership.refuse(
-              answers, "The metadata leader could not confirm that it still leads: ask again");
+              answers,
+              "The metadata quorum leader could not confirm its leadership: retry the request");
     }
   }
 }

@@ -19,25 +19,27 @@ import io.milena.raft.Persist;
 import java.util.List;
 
 /**
- * What a member of the metadata group must not forget, through Akka Persistence: its events are
- * Raft's ({@link Persist}), its snapshots what they add up to. Child of {@link MetadataGroup},
- * which is told what was found at the start, and what has become durable.
+ * Stores the durable state of a metadata quorum member with Akka Persistence. The events are Raft's
+ * {@link Persist} records, and the snapshots are their accumulated state. This actor is a child of
+ * {@link MetadataGroup}, to which it reports the recovered state and each completed write.
  *
- * <p>An actor of its own, as an {@code EventSourcedBehavior} is deaf while it persists: its member
- * goes on meanwhile. One {@link Write} at a time.
+ * <p>It is a separate actor because an {@code EventSourcedBehavior} handles no messages while it
+ * persists, and the member must keep running. Only one {@link Write} may be in flight.
  *
- * <p>Akka stops a persistent actor whose journal refuses a write: what had become of it is unknown
- * then, and the member must begin anew too.
+ * <p>Akka stops a persistent actor whose journal fails a write. The outcome of that write is
+ * unknown, so the member must restart too.
  */
 final class RaftJournal extends EventSourcedBehavior<RaftJournal.Write, Persist, DurableState> {
 
-  /** Of every member: each node has a journal of its own. */
+  /**
+   * The persistence ID, which is the same for all members because each node has its own journal.
+   */
   static final String PERSISTENCE_ID = "metadata-raft";
 
-  /** Events after which the state is put into the snapshot store, and events before it go. */
+  /** The number of events after which a snapshot is stored and older events are deleted. */
   private static final int EVENTS_PER_STORED_SNAPSHOT = 1_000;
 
-  /** To be made durable, in this order, all or none; at least one. */
+  /** One or more records to persist atomically and in order. */
   record Write(List<Persist> persists) {
     Write {
       persists = List.copyOf(persists);

@@ -9,9 +9,9 @@ import io.milena.raft.RaftCodec;
 import java.io.NotSerializableException;
 
 /**
- * Writes what members of the metadata group keep, and what their Rafts say to each other: the few
- * kinds of which there are many, and the only ones that a node needs that is alone. Everything else
- * is Jackson's. Akka creates it, see reference.conf; its manifests are names of layouts.
+ * Serializes the durable state of metadata quorum members and their Raft messages. These few types
+ * are the most frequent ones, and the only ones that a single node needs; Jackson serializes all
+ * others. Akka creates this class (see reference.conf), and each manifest names a binary layout.
  */
 public final class RaftSerializer extends SerializerWithStringManifest {
 
@@ -32,7 +32,7 @@ public final class RaftSerializer extends SerializerWithStringManifest {
       case Receive _ -> MESSAGE;
       case Persist _ -> PERSIST;
       case StoredRaftState _ -> STATE;
-      default -> throw new IllegalArgumentException("No layout for " + object.getClass());
+      default -> throw new IllegalArgumentException("Cannot serialize " + object.getClass());
     };
   }
 
@@ -50,14 +50,14 @@ public final class RaftSerializer extends SerializerWithStringManifest {
         RaftCodec.write(out, snapshot);
         RaftCodec.write(out, entries);
       }
-      default -> throw new IllegalArgumentException("No layout for " + object.getClass());
+      default -> throw new IllegalArgumentException("Cannot serialize " + object.getClass());
     }
     return out.toByteArray();
   }
 
   @Override
   public Object fromBinary(byte[] bytes, String manifest) throws NotSerializableException {
-    BytesReader in = new BytesReader(bytes, "Raft's " + manifest);
+    BytesReader in = new BytesReader(bytes, "Raft " + manifest);
     return switch (manifest) {
       case MESSAGE -> in.whole(() -> new Receive(in.int32(), RaftCodec.readMessage(in)));
       case PERSIST -> in.whole(() -> RaftCodec.readPersist(in));
@@ -67,7 +67,7 @@ public final class RaftSerializer extends SerializerWithStringManifest {
                   RaftCodec.readHardState(in),
                   RaftCodec.readSnapshot(in),
                   RaftCodec.readEntries(in)));
-      default -> throw new NotSerializableException("Unknown layout " + manifest);
+      default -> throw new NotSerializableException("Unknown manifest " + manifest);
     };
   }
 }

@@ -8,8 +8,8 @@ import io.milena.raft.Snapshot;
 import java.util.List;
 
 /**
- * A {@link DurableState} as it is put into the snapshot store: a copy, as the store writes it on
- * another thread while the original goes on.
+ * The form of a {@link DurableState} in the snapshot store. It is a copy, because the store writes
+ * it on another thread while the original keeps changing.
  */
 record StoredRaftState(HardState hardState, Snapshot snapshot, List<Entry> entries) {
 
@@ -17,7 +17,7 @@ record StoredRaftState(HardState hardState, Snapshot snapshot, List<Entry> entri
     entries = List.copyOf(entries);
   }
 
-  /** Translates between the two. */
+  /** Returns the adapter that converts between this record and {@link DurableState}. */
   static SnapshotAdapter<DurableState> adapter() {
     return new SnapshotAdapter<>() {
       @Override

@@ -1,22 +1,25 @@
 package io.milena.metadata.actor;
 
 /**
- * The time of Raft and of all that measures silence: how many ticks are due, and when to look next.
- * As many are due as time has passed for. Timers fire late where a machine is busy, which would add
- * up to elections that take longer than they should.
+ * The clock for Raft and for heartbeat timeouts. It computes how many ticks are due and when the
+ * timer should fire next. Ticks are derived from elapsed time, because timers fire late on a busy
+ * machine and the accumulated delay would slow down elections.
  *
- * <p>Time counts only while this process runs: one that stood still must not take that for silence
- * of the others. So never more ticks are due at once than the timer was set for, and two. Ticks go
- * on while its disk stands still: a leader that cannot write is to give up.
+ * <p>Time counts only while this process runs, so that it does not mistake its own pause for a
+ * failure of other nodes. The ticks due at once are therefore limited to the timer's length plus
+ * two. Ticks continue while the disk is stalled, so that a leader that cannot write steps down.
  */
 final class Ticking {
 
-  /** Where something waits for time, the timer is set for so many ticks: waking up costs more. */
+  /**
+   * The timer length in ticks while a timeout is near. A shorter timer would cost too many
+   * wake-ups.
+   */
   static final int TICKS_OF_TIMER = 2;
 
   /**
-   * Where nothing does. With the heartbeats' interval of 8 ticks it stays below an election's
-   * timeout of 18 if this process stands still just before both.
+   * The timer length in ticks while idle. Together with the heartbeat interval of 8 ticks, it stays
+   * below the election timeout of 18 even if this process pauses just before both are due.
    */
   static final int TICKS_AT_REST = 6;
 
@@ -35,9 +38,9 @@ final class Ticking {
   }
 
   /**
-   * Takes the ticks that are due.
+   * Consumes and returns the number of ticks that are due.
    *
-   * @param nowNanos monotonic time
+   * @param nowNanos the monotonic time
    */
   int due(long nowNanos) {
     long passed = Math.clamp(nowNanos - lastNanos, 0, (timerTicks + LATE_MAX) * intervalNanos);
@@ -49,7 +52,7 @@ final class Ticking {
     return due;
   }
 
-  /** Takes the time, in nanoseconds, that has counted since the last call. */
+  /** Returns and resets the nanoseconds that have been counted since the previous call. */
   long takeRun() {
     long ran = ranNanos;
     ranNanos = 0;
@@ -57,10 +60,10 @@ final class Ticking {
   }
 
   /**
-   * Whether the timer has to be set, as none is or as it would fire too late.
+   * Determines whether the timer must be set, because it is not running or would fire too late.
    *
-   * @param restTicks for how many ticks nothing is to be done
-   * @return how long to set it for, in nanoseconds; 0 to leave it
+   * @param restTicks the number of ticks for which Raft has nothing to do
+   * @return the timer duration in nanoseconds, or 0 to leave the timer unchanged
    */
   long timer(long nowNanos, int restTicks) {
     int ticks = Math.clamp(restTicks, TICKS_OF_TIMER, TICKS_AT_REST);
@@ -73,7 +76,7 @@ final class Ticking {
     return ticks * intervalNanos;
   }
 
-  /** The timer has fired, or was cancelled. */
+  /** Records that the timer has fired or was cancelled. */
   void timerIsOff() {
     timerNanos = NONE;
   }

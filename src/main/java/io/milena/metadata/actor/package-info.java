@@ -1,6 +1,6 @@
 /**
- * The actors of the metadata group: Raft persisted and connected, and the image published on each
- * node.
+ * The actors of the metadata quorum, which connect Raft to storage and the network, and publish the
+ * metadata image on each node.
  */
 @NullMarked
 package io.milena.metadata.actor;

@@ -27,15 +27,15 @@ import org.apache.kafka.common.resource.ResourceType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A change somebody asks of the metadata group.
+ * A request to the metadata quorum to change the metadata.
  *
- * @param <R> what the leader replies once it is decided
+ * @param <R> the type of the leader's reply
  */
 public sealed interface MetadataCommand<R extends MetadataReply> {
 
   /**
-   * The level of {@link ClusterFeatures#FORMATS} from which on this can be asked: below it, there
-   * may be nodes that do not know it.
+   * Returns the lowest level of {@link ClusterFeatures#FORMATS} at which this command is allowed.
+   * At lower levels, some nodes may not support it.
    */
   default short sinceFormats() {
     return switch (this) {
@@ -51,18 +51,18 @@ public sealed interface MetadataCommand<R extends MetadataReply> {
   }
 
   /**
-   * A node's process has started: registers it, fenced. The first command of every life of a
-   * process.
+   * Registers a node in the fenced state. This is the first command of every incarnation.
    *
-   * @param clusterId of the cluster that the node's data directory belongs to; the cluster's,
-   *     should this be the first record of all
-   * @param logDirs ids of its log directories; an id whose registration has none of them is another
-   *     node's
-   * @param recordsMayBeLost true when its logs may lack what was not on disk, as its machine
-   *     stopped and not only its process (KIP-966, unclean shutdown)
-   * @param fsyncByDefault whether its file says {@code log.durability=fsync}
-   * @param features what its release can do, by name (KIP-584); none where it did not say so
-   * @param heapBytes how large its heap may become; 0 where it did not say so
+   * @param clusterId the ID of the cluster that the node's data directory belongs to; it becomes
+   *     the cluster's ID if this is the first registration
+   * @param logDirs the IDs of the node's log directories; if an existing registration of the node
+   *     ID has none of them, it belongs to a different node
+   * @param recordsMayBeLost true if unflushed records may have been lost because the machine, and
+   *     not only the process, went down (unclean shutdown, KIP-966)
+   * @param fsyncByDefault whether the node's static configuration has {@code log.durability=fsync}
+   * @param features the feature levels that the node's release supports, by name (KIP-584); null if
+   *     not reported
+   * @param heapBytes the maximum heap size; 0 if not reported
    * @param settings the static settings that other nodes need to know; null from an older release
    */
   record RegisterNode(
@@ -81,100 +81,108 @@ public sealed interface MetadataCommand<R extends MetadataReply> {
       implements MetadataCommand<MetadataReply.NodeRegistered> {}
 
   /**
-   * A copy of the cluster's directories goes on as a cluster of its own.
+   * Changes the cluster ID, so that a copy of a cluster's data directories runs as a separate
+   * cluster.
    *
-   * @param from id of the original
-   * @param to the copy's own
+   * @param from the ID of the original cluster
+   * @param to the new ID of the copy
    */
   record RenameCluster(Uuid from, Uuid to) implements MetadataCommand<MetadataReply.Done> {}
 
-  /** A registered node is ready to serve: unfences it and grants it the sets that wait for it. */
+  /**
+   * Unfences a registered node that is ready to serve, and elects it for the leaderless sets that
+   * it can lead.
+   */
   record UnfenceNode(int nodeId, long nodeEpoch) implements MetadataCommand<MetadataReply.Done> {}
 
   /**
-   * A node is gone or cut off: fences it, takes it out of every ISR and grants its sets to others.
+   * Fences a failed or unreachable node, removes it from every ISR, and elects new leaders for its
+   * sets.
    */
   record FenceNode(int nodeId, long nodeEpoch) implements MetadataCommand<MetadataReply.Done> {}
 
   /**
-   * Forgets a node that will not come back. It stays in the replica lists it is in: partitions are
-   * moved off by a reassignment, before or after.
+   * Unregisters a node that has been removed permanently. The node stays in its replica lists until
+   * its partitions are reassigned, which can happen before or after this command.
    */
   record UnregisterNode(int nodeId) implements MetadataCommand<MetadataReply.Done> {}
 
-  /** Changes the levels of features (KIP-584), all or none. */
+  /** Atomically changes the finalized levels of features (KIP-584). */
   record UpdateFeatures(List<FeatureUpdate> updates, boolean validateOnly)
       implements MetadataCommand<MetadataReply.ItemResults<String>> {}
 
   /**
-   * A node shall vote in the metadata group, or follow it only (KIP-853). Whether the group can do
-   * without it, or it is ready to vote, {@link MembershipPlan} and Raft decide; the rest is decided
-   * as any command.
+   * Promotes a node to voter in the metadata quorum, or demotes it to learner (KIP-853). {@link
+   * MembershipPlan} and Raft determine whether the quorum can spare the node, or whether the node
+   * is ready to vote. The remaining validation is the same as for any command.
    *
-   * @param directoryId one of its log directories
-   * @param votes whether it shall vote
+   * @param directoryId the ID of one of the node's log directories
+   * @param votes true to add the voter, false to remove it
    */
   record ChangeVoter(int nodeId, Uuid directoryId, boolean votes)
       implements MetadataCommand<MetadataReply.Done> {}
 
   /**
-   * A live node is going to stop: every set that another in-sync replica can lead is granted to
-   * that one, and the node leaves their ISR and gets no leadership from now on. What nobody else
-   * can lead it goes on leading until it is fenced.
+   * Begins the controlled shutdown of a live node. The node gives up leadership and leaves the ISR
+   * of every set that another in-sync replica can lead, and is no longer elected. It keeps leading
+   * the remaining sets until it is fenced.
    */
   record BeginShutdown(int nodeId, long nodeEpoch) implements MetadataCommand<MetadataReply.Done> {}
 
   /**
-   * A live node cannot take records for now, as its disk is full: it leaves the ISR of every set in
-   * which enough others remain, and another in-sync replica leads where it led. It comes back as
-   * any replica does that has caught up. Where too few would remain it stays, as nothing could be
-   * committed without it either way.
+   * Reports that a live node temporarily cannot accept records because its disk is full. The node
+   * gives up leadership and leaves the ISR of every set in which enough other replicas remain, and
+   * rejoins like any replica after it has caught up. It stays in an ISR that would otherwise become
+   * too small, because nothing could be committed without it anyway.
    */
   record LeaveInSync(int nodeId, long nodeEpoch) implements MetadataCommand<MetadataReply.Done> {}
 
   /**
-   * A replica set's entity has started on a node: the node wants to lead the set. Refused unless it
-   * is live and in sync (or eligible, where no in-sync replica is live); nothing changes if it
-   * leads already.
+   * Claims the leadership of a replica set for the node on which the set's entity has started. The
+   * claim is rejected unless the node is live and in the ISR, or eligible while no ISR member is
+   * live. Nothing changes if the node already is the leader.
    *
-   * @param leaderEpoch the set's as the node knows it: a claim made before another grant is out of
-   *     date
+   * @param leaderEpoch the leader epoch known to the node; a claim made before a later election is
+   *     stale
    */
   record ClaimLeadership(int setId, int nodeId, long nodeEpoch, int leaderEpoch)
       implements MetadataCommand<MetadataReply.LeadershipDecided> {}
 
   /**
-   * A replica set's entity leaves a node: another in-sync replica shall lead. Refused where there
-   * is none, and the node remains the leader; nothing changes if it does not lead.
+   * Transfers leadership to another in-sync replica because the set's entity is leaving the node.
+   * If there is none, the command is rejected and the node remains the leader. Nothing changes if
+   * the node is not the leader.
    *
-   * @param leaderEpoch the set's as the node knows it
+   * @param leaderEpoch the leader epoch known to the node
    */
   record ResignLeadership(int setId, int nodeId, long nodeEpoch, int leaderEpoch)
       implements MetadataCommand<MetadataReply.LeadershipDecided> {}
 
   /**
-   * The load of the cluster asks that another replica of a set leads, or the preferred one again;
-   * sharding moves the set there, as it does to a preferred leader. Refused unless it is of this
-   * moment, and the replica is in sync and can lead; nothing is placed in a detached set, nor in
-   * one that partitions come back to.
+   * Selects the replica that should lead a set to balance the load, or reverts to the preferred
+   * replica. Cluster sharding then moves the set there, as it does for a preferred leader. The
+   * command is rejected unless its epochs are current and the replica is in sync and can lead. It
+   * is also rejected for a detached set, and for a set that a detached set is waiting to merge
+   * into.
    *
    * @param nodeId one of the set's replicas, or {@link ReplicaSetImage#NO_LEADER} for the preferred
-   *     one
-   * @param leaderEpoch of the set, as it was when this was decided
-   * @param partitionEpoch of the set, as it was when this was decided
+   *     replica
+   * @param leaderEpoch the set's leader epoch when the placement was chosen
+   * @param partitionEpoch the set's partition epoch when the placement was chosen
    */
   record PlaceLeader(int setId, int nodeId, int leaderEpoch, int partitionEpoch)
       implements MetadataCommand<MetadataReply.LeadershipDecided> {}
 
   /**
-   * The leader of a set found other replicas in sync (KIP-497). Refused unless everything in it is
-   * of this moment, so that what was decided before a change cannot take effect after it.
+   * Proposes a new ISR on behalf of a set's leader (KIP-497). The proposal is rejected unless all
+   * its epochs are current, so that it cannot take effect after a change that the leader did not
+   * see.
    *
-   * @param nodeId the leader
-   * @param nodeEpoch of the leader's registration
-   * @param leaderEpoch in which it leads
-   * @param partitionEpoch of the set, as the leader knows it
-   * @param isr the new in-sync replicas, the leader among them
+   * @param nodeId the leader's node ID
+   * @param nodeEpoch the epoch of the leader's registration
+   * @param leaderEpoch the epoch in which it leads
+   * @param partitionEpoch the partition epoch known to the leader
+   * @param isr the new ISR, including the leader
    */
   record ChangeInSyncReplicas(
       int setId,
@@ -190,13 +198,13 @@ public sealed interface MetadataCommand<R extends MetadataReply> {
   }
 
   /**
-   * A live node cannot use its logs of some partitions: those leave for sets in which this node
-   * neither leads nor is in sync, until it has been registered anew or has said {@link
-   * ReportUsable}. What it said before, and partitions that it has no replica of any more, change
-   * nothing.
+   * Reports that a live node cannot use its logs of some partitions. They move to sets in which the
+   * node is neither the leader nor in the ISR, until it registers again or sends {@link
+   * ReportUsable}. Partitions that were already reported, or that the node no longer hosts, are
+   * ignored.
    *
-   * @param recordsLost true when the logs have lost records: this node is not eligible there either
-   *     (KIP-966), unless nobody else is
+   * @param recordsLost true if the logs have lost records; the node is then also ineligible for
+   *     leadership (KIP-966), unless no other replica is eligible
    */
   record ReportOffline(
       int nodeId, long nodeEpoch, List<TopicPartitions> partitions, boolean recordsLost)
@@ -207,9 +215,9 @@ public sealed interface MetadataCommand<R extends MetadataReply> {
   }
 
   /**
-   * A live node can use its logs of some partitions again, which it had reported as offline: it
-   * leads those that nobody else could, and is in sync with the others once it has caught up.
-   * Partitions that are not offline there change nothing.
+   * Reports that a live node can again use logs that it had reported as offline. The node becomes
+   * the leader of partitions that no other replica could lead, and rejoins the ISR of the others
+   * after it has caught up. Partitions that are not offline on the node are ignored.
    */
   record ReportUsable(int nodeId, long nodeEpoch, List<TopicPartitions> partitions)
       implements MetadataCommand<MetadataReply.Done> {
@@ -218,88 +226,98 @@ public sealed interface MetadataCommand<R extends MetadataReply> {
     }
   }
 
-  /** Creates topics, each for itself: one failure does not keep the others from being created. */
+  /** Creates topics. Each topic succeeds or fails independently. */
   record CreateTopics(List<NewTopic> topics, boolean validateOnly)
       implements MetadataCommand<MetadataReply.TopicsCreated> {}
 
-  /** Deletes topics, each for itself. */
+  /** Deletes topics. Each topic succeeds or fails independently. */
   record DeleteTopics(List<TopicReference> topics)
       implements MetadataCommand<MetadataReply.TopicsDeleted> {}
 
-  /** Adds partitions to topics, each for itself. */
+  /** Adds partitions to topics. Each topic succeeds or fails independently. */
   record CreatePartitions(List<MorePartitions> topics, boolean validateOnly)
       implements MetadataCommand<MetadataReply.ItemResults<String>> {}
 
-  /** Changes overrides, each resource for itself, all operations of one resource or none. */
+  /**
+   * Changes configuration overrides. Each resource is changed atomically, and independently of the
+   * others.
+   */
   record AlterConfigs(List<ConfigChanges> resources, boolean validateOnly)
       implements MetadataCommand<MetadataReply.ItemResults<ConfigResource>> {}
 
   /**
-   * Elects leaders (KIP-460). Leadership is a fact of the replica set, so a preferred election
-   * moves every partition of the set; an unclean one concerns the partitions asked for only, and
-   * detaches them if the set has others.
+   * Elects leaders (KIP-460). Leadership belongs to the replica set, so a preferred election
+   * affects every partition of the set. An unclean election affects only the requested partitions,
+   * and detaches them if the set contains others.
    *
-   * @param unclean false to have the preferred leader lead, true to have any live replica lead what
-   *     has no leader, at the price of committed records
-   * @param partitions empty for all there are: then the reply leaves out those that need no
-   *     election
+   * @param unclean false to elect the preferred replica; true to elect any live replica of a
+   *     leaderless partition, which may lose committed records
+   * @param partitions the partitions, or empty for all; in that case the reply omits those that
+   *     need no election
    */
   record ElectLeaders(boolean unclean, Optional<List<TopicPartition>> partitions)
       implements MetadataCommand<MetadataReply.ItemResults<TopicPartition>> {}
 
   /**
-   * Moves partitions to other replicas, or stops moving them (KIP-455), each for itself.
+   * Starts or cancels partition reassignments (KIP-455). Each partition succeeds or fails
+   * independently.
    *
-   * @param mayChangeReplicationFactor false to refuse a target of another size (KIP-860)
+   * @param mayChangeReplicationFactor false to reject a target with a different number of replicas
+   *     (KIP-860)
    */
   record AlterReassignments(List<Reassignment> partitions, boolean mayChangeReplicationFactor)
       implements MetadataCommand<MetadataReply.ItemResults<TopicPartition>> {}
 
-  /** A node wants producer ids to hand out: a block that no other node will get. */
+  /** Allocates a block of producer IDs for the exclusive use of one node. */
   record AllocateProducerIds(int nodeId, long nodeEpoch)
       implements MetadataCommand<MetadataReply.ProducerIdBlock> {}
 
-  /** Adds ACLs, each for itself; those there are already change nothing. */
+  /** Adds ACLs. Each succeeds or fails independently, and adding an existing ACL has no effect. */
   record CreateAcls(List<Acl> acls) implements MetadataCommand<MetadataReply.ItemResults<String>> {}
 
-  /** Removes ACLs, by each filter for itself. */
+  /** Removes the ACLs that match the filters. Each filter succeeds or fails independently. */
   record DeleteAcls(List<AclFilter> filters)
       implements MetadataCommand<MetadataReply.AclsDeleted> {}
 
-  /** Changes how users log in by SCRAM (KIP-554): all changes of one user or none. */
+  /** Changes SCRAM credentials (KIP-554). The changes for one user are atomic. */
   record AlterScramCredentials(List<ScramChange> changes)
       implements MetadataCommand<MetadataReply.ItemResults<String>> {}
 
-  /** Changes quotas (KIP-546), all of one entity or none. */
+  /** Changes client quotas (KIP-546). The changes for one entity are atomic. */
   record AlterClientQuotas(List<QuotaChanges> entities, boolean validateOnly)
       implements MetadataCommand<MetadataReply.ItemResults<String>> {}
 
-  /** A user gets a delegation token (KIP-48). Those that have expired by its making are removed. */
+  /**
+   * Creates a delegation token (KIP-48), and removes the tokens that expired before its issue time.
+   */
   record CreateDelegationToken(DelegationToken token)
       implements MetadataCommand<MetadataReply.Done> {}
 
   /**
-   * A delegation token is good for longer, or less long.
+   * Changes the expiry time of a delegation token, or removes the token.
    *
-   * @param expiresMs until when; empty to remove it
+   * @param expiresMs the new expiry time in milliseconds since the epoch, or empty to remove the
+   *     token
    */
   record ChangeDelegationToken(String id, Optional<Long> expiresMs)
       implements MetadataCommand<MetadataReply.Done> {}
 
   /**
-   * A replica in the life of its node that was found in sync (KIP-841): another life of the node
-   * may have lost what this one had.
+   * A proposed ISR member, with the node epoch in which it was found to be in sync (KIP-841). A
+   * later incarnation of the node may have lost records.
    */
   record InSyncReplica(int nodeId, long nodeEpoch) {}
 
   /**
    * A topic to create.
    *
-   * @param partitionCount -1 for the cluster's {@code num.partitions}; must be -1 with assignments
-   * @param replicationFactor -1 for {@code default.replication.factor}; must be -1 with assignments
-   * @param assignments node ids for each partition, when given by hand, else empty
-   * @param configs overrides
-   * @param internal true only for the cluster's own topics
+   * @param partitionCount the number of partitions, or -1 for {@code num.partitions}; must be -1
+   *     with a manual assignment
+   * @param replicationFactor the replication factor, or -1 for {@code default.replication.factor};
+   *     must be -1 with a manual assignment
+   * @param assignments the node IDs of each partition for a manual assignment, otherwise empty
+   * @param configs the configuration overrides
+   * @param internal true only for the cluster's internal topics
    */
   record NewTopic(
       String name,
@@ -310,41 +328,49 @@ public sealed interface MetadataCommand<R extends MetadataReply> {
       boolean internal) {}
 
   /**
-   * @param target the replicas it shall have, the preferred leader first; empty to cancel what is
-   *     under way
+   * The reassignment of one partition.
+   *
+   * @param target the target replicas, preferred leader first; empty to cancel the reassignment in
+   *     progress
    */
   record Reassignment(TopicPartition partition, Optional<List<Integer>> target) {}
 
   /**
-   * @param level that the cluster shall work at; 0 switches the feature off
-   * @param mayDowngrade whether a level below the present one is meant
+   * The update of one feature.
+   *
+   * @param level the new finalized level; 0 disables the feature
+   * @param mayDowngrade whether the update is a downgrade
    */
   record FeatureUpdate(String name, short level, boolean mayDowngrade) {}
 
-  /** A topic by name or by id; exactly one is there. */
+  /** Identifies a topic by either its name or its ID. Exactly one must be present. */
   record TopicReference(Optional<String> name, Optional<Uuid> id) {}
 
   /**
-   * @param totalCount how many partitions the topic shall have afterwards
-   * @param assignments node ids for each new partition, when given by hand, else empty
+   * The partitions to add to one topic.
+   *
+   * @param totalCount the topic's new total number of partitions
+   * @param assignments the node IDs of each new partition for a manual assignment, otherwise empty
    */
   record MorePartitions(String topic, int totalCount, List<List<Integer>> assignments) {}
 
   /**
-   * @param resource a topic, a broker (name: the node id, or empty for the default of all) or a
-   *     group
-   * @param replaceAll true to drop every override that {@code changes} does not set (Kafka's old
-   *     AlterConfigs)
+   * The configuration changes for one resource.
+   *
+   * @param resource a topic, a group or a broker; a broker's name is its node ID, or empty for the
+   *     cluster default
+   * @param replaceAll true to remove every override that {@code changes} does not set, as in
+   *     Kafka's legacy AlterConfigs API
    */
   record ConfigChanges(ConfigResource resource, List<ConfigChange> changes, boolean replaceAll) {}
 
   /**
-   * @param name configuration key
-   * @param operation what to do with it
-   * @param value needed by every operation but DELETE
+   * A change to one configuration key.
+   *
+   * @param value the operand, which every operation except DELETE requires
    */
   record ConfigChange(String name, Operation operation, Optional<String> value) {
-    /** Kafka's operations of IncrementalAlterConfigs. */
+    /** The operations of Kafka's IncrementalAlterConfigs API. */
     public enum Operation {
       SET,
       DELETE,
@@ -354,8 +380,8 @@ public sealed interface MetadataCommand<R extends MetadataReply> {
   }
 
   /**
-   * Which ACLs are meant, as Kafka's AclBindingFilter: ANY, or null, is whatever there is, and the
-   * pattern MATCH what concerns the resource of that name.
+   * Selects ACLs, like Kafka's AclBindingFilter. ANY or null matches every value, and the pattern
+   * type MATCH selects all ACLs that apply to the named resource.
    */
   record AclFilter(
       ResourceType type,
@@ -366,7 +392,7 @@ public sealed interface MetadataCommand<R extends MetadataReply> {
       AclOperation operation,
       AclPermissionType permission) {
 
-    /** The same in Kafka's words. */
+    /** Converts this filter to Kafka's representation. */
     public AclBindingFilter toKafka() {
       return new AclBindingFilter(
           new ResourcePatternFilter(type, name, pattern),
@@ -375,17 +401,21 @@ public sealed interface MetadataCommand<R extends MetadataReply> {
   }
 
   /**
-   * @param credential the new one; empty to remove the user's with this mechanism
+   * A change to a user's credential for one mechanism.
+   *
+   * @param credential the new credential, or empty to remove it
    */
   record ScramChange(
       String user, ScramMechanism mechanism, Optional<ScramCredentialImage> credential) {}
 
-  /** What shall be different for one entity. */
+  /** The quota changes for one entity. */
   record QuotaChanges(QuotaEntity entity, List<QuotaChange> changes) {}
 
   /**
-   * @param quota such as {@code producer_byte_rate}
-   * @param value empty to remove it
+   * A change to one quota.
+   *
+   * @param quota the quota name, such as {@code producer_byte_rate}
+   * @param value the new value, or empty to remove the quota
    */
   record QuotaChange(String quota, OptionalDouble value) {}
 }

@@ -7,37 +7,46 @@ import java.util.Optional;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
-/** What the metadata leader decided. Refusals are replies, not failures. */
+/**
+ * The quorum leader's reply to a command. A rejection is a reply with an error code, not an
+ * exception.
+ */
 public sealed interface MetadataReply {
 
-  /** Whether a single thing was done. */
+  /** The result of a command that consists of a single operation. */
   record Done(Errors error, String message) implements MetadataReply {}
 
   /**
-   * @param nodeEpoch the epoch of this registration
+   * The result of a node registration.
+   *
+   * @param nodeEpoch the epoch of the new registration
    */
   record NodeRegistered(Errors error, String message, long nodeEpoch) implements MetadataReply {}
 
   /**
-   * Who leads a set now, whether or not that is what was asked for.
+   * The current leader of a set, whether or not the command succeeded.
    *
-   * @param leader node id, or {@link ReplicaSetImage#NO_LEADER}
-   * @param leaderEpoch of the leader, -1 if there is no such set
+   * @param leader the leader's node ID, or {@link ReplicaSetImage#NO_LEADER}
+   * @param leaderEpoch the current leader epoch, or -1 if the set does not exist
    */
   record LeadershipDecided(Errors error, String message, int leader, int leaderEpoch)
       implements MetadataReply {}
 
   /**
-   * @param firstProducerId first id of the block
-   * @param count how many ids follow it, itself included
+   * A block of consecutive producer IDs.
+   *
+   * @param firstProducerId the first ID of the block
+   * @param count the number of IDs in the block
    */
   record ProducerIdBlock(Errors error, long firstProducerId, int count) implements MetadataReply {}
 
-  /** One result for each topic asked for, in the order asked. */
+  /** One result for each requested topic, in request order. */
   record TopicsCreated(List<TopicCreated> topics) implements MetadataReply {}
 
   /**
-   * @param topicId the new id where {@code error} is NONE
+   * The result of creating one topic.
+   *
+   * @param topicId the new topic's ID, if {@code error} is NONE
    */
   record TopicCreated(
       String name,
@@ -47,18 +56,20 @@ public sealed interface MetadataReply {
       int partitionCount,
       int replicationFactor) {}
 
-  /** One result for each topic asked for, in the order asked. */
+  /** One result for each requested topic, in request order. */
   record TopicsDeleted(List<TopicDeleted> topics) implements MetadataReply {}
 
-  /** A topic that was deleted, or why not; name and id as far as known. */
+  /** The result of deleting one topic. The name and the ID are present if they are known. */
   record TopicDeleted(
       Optional<String> name, Optional<Uuid> topicId, Errors error, String message) {}
 
-  /** One result for each item asked for, in the order asked. */
+  /** One result for each requested item, in request order. */
   record ItemResults<K>(List<ItemResult<K>> results) implements MetadataReply {}
 
   /**
-   * @param key which item
+   * The result for one item.
+   *
+   * @param key identifies the item
    */
   record ItemResult<K>(K key, Errors error, String message) {
 
@@ -67,11 +78,13 @@ public sealed interface MetadataReply {
     }
   }
 
-  /** One result for each filter asked for, in the order asked. */
+  /** One result for each filter, in request order. */
   record AclsDeleted(List<AclsOfFilter> filters) implements MetadataReply {}
 
   /**
-   * @param acls that were there and are removed
+   * The result for one filter.
+   *
+   * @param acls the ACLs that matched and were removed
    */
   record AclsOfFilter(Errors error, String message, List<Acl> acls) {}
 }

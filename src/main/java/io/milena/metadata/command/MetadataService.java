@@ -5,45 +5,47 @@ import io.milena.metadata.image.MetadataImage;
 import java.util.concurrent.CompletionStage;
 
 /**
- * What a node offers its other parts of the metadata group: the image as this node has applied it,
- * and a way to ask for a change. May be called from any thread.
+ * The interface through which a node's components read the locally applied metadata image and
+ * submit changes to the metadata quorum. Implementations are thread-safe.
  */
 public interface MetadataService {
 
   /**
-   * The newest image this node has applied: one volatile read. Never null; empty before the first
-   * record.
+   * Returns the latest image that this node has applied, at the cost of one volatile read. The
+   * image is empty before the first record, and never null.
    */
   MetadataImage image();
 
   /**
-   * Asks the metadata leader, on whichever node it runs, to decide a command.
+   * Submits a command to the quorum leader, which may run on another node.
    *
-   * @return the leader's decision, once the records it led to are committed <em>and applied on this
-   *     node</em>, so that whoever waits for it then sees them in {@link #image()}; fails with a
-   *     {@link org.apache.kafka.common.errors.TimeoutException} when no leader decides in time (the
-   *     outcome is then unknown)
+   * @return a stage that completes with the leader's reply after the resulting records are
+   *     committed <em>and applied on this node</em>, so that they are visible in {@link #image()}.
+   *     It fails with a {@link org.apache.kafka.common.errors.TimeoutException} if no leader
+   *     decides in time, in which case the outcome is unknown.
    */
   <R extends MetadataReply> CompletionStage<R> submit(MetadataCommand<R> command);
 
   /**
-   * Calls the listener for every change from now on, in order, on one thread at a time, after the
-   * image is visible.
+   * Registers a listener for all subsequent changes. It is called in order, by one thread at a
+   * time, after each image has become visible.
    */
   void subscribe(MetadataListener listener);
 
-  /** Told of each newly applied image. */
+  /** Receives each newly applied image. */
   @FunctionalInterface
   interface MetadataListener {
     /**
-     * Told of the same before anybody can read the image: here is made what its readers will ask
-     * for. Not called for what there was when the listener came.
+     * Called before an image becomes visible, so that the listener can create what the image's
+     * readers will need. It is not called for the image that was current at subscription.
      */
     default void prepare(MetadataDelta delta, MetadataImage image) {}
 
     /**
-     * @param delta what changed from the image before; for the first call everything
-     * @param image the image with the change in it
+     * Called after an image has become visible.
+     *
+     * @param delta the changes since the previous image; on the first call, the entire image
+     * @param image the new image
      */
     void onImage(MetadataDelta delta, MetadataImage image);
   }

@@ -4,9 +4,9 @@ import java.util.List;
 import org.apache.kafka.common.Uuid;
 
 /**
- * Some partitions of one topic.
+ * A subset of the partitions of one topic.
  *
- * @param partitions indexes, from 0
+ * @param partitions the zero-based partition indexes
  */
 public record TopicPartitions(Uuid topicId, List<Integer> partitions) {
   public TopicPartitions {

@@ -1,6 +1,6 @@
 /**
- * What may be asked of the metadata group, what it replies, and the service by which a node's other
- * parts ask.
+ * The commands and replies of the metadata quorum, and the service through which a node's
+ * components submit commands.
  */
 @NullMarked
 package io.milena.metadata.command;

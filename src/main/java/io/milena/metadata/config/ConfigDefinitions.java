@@ -16,19 +16,21 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.config.TopicConfig;
 import org.jspecify.annotations.Nullable;
 
-/** What can be configured: definitions by kind of resource, and the check of a set of overrides. */
+/** Defines the configurations of each resource type, and validates their values. */
 public final class ConfigDefinitions {
 
-  /** Topic configuration: what an acknowledgement promises. */
+  /** The topic configuration that determines what an acknowledgement guarantees. */
   public static final String DURABILITY = "durability";
 
-  /** Node configuration: {@link #DURABILITY} of topics that do not say. */
+  /** The node configuration that sets the default {@link #DURABILITY} of topics. */
   public static final String LOG_DURABILITY = "log.durability";
 
-  /** Kafka's way: acknowledged once it is in the page cache of every in-sync replica. */
+  /**
+   * A record is acknowledged when it is in the page cache of every in-sync replica, as in Kafka.
+   */
   public static final String DURABILITY_REPLICATED = "replicated";
 
-  /** Forced to disk before the acknowledgement. */
+  /** A record is flushed to disk before it is acknowledged. */
   public static final String DURABILITY_FSYNC = "fsync";
 
   private static final Set<String> PROTECTIONS =
@@ -47,17 +49,19 @@ public final class ConfigDefinitions {
 
   private ConfigDefinitions() {}
 
-  /** Topic configurations. */
+  /** Returns the definitions of the topic configurations. */
   public static ConfigDef topic() {
     return TopicConfigDefinitions.DEFINITIONS;
   }
 
-  /** Node (Kafka: broker) configurations. */
+  /**
+   * Returns the definitions of the node configurations, which Kafka calls broker configurations.
+   */
   public static ConfigDef node() {
     return NodeConfigDefinitions.DEFINITIONS;
   }
 
-  /** Consumer group configurations. */
+  /** Returns the definitions of the consumer group configurations. */
   public static ConfigDef group() {
     return GroupConfigDefinitions.DEFINITIONS;
   }
@@ -77,7 +81,7 @@ public final class ConfigDefinitions {
   }
 
   /**
-   * The definition of a key for this kind of resource, or null where there is none. An unknown node
+   * Returns the definition of a key for a resource type, or null if there is none. An unknown node
    * setting is defined as a password, so that its value is hidden.
    */
   public static @Nullable ConfigKey definition(ConfigResource.Type type, String name) {
@@ -93,10 +97,10 @@ public final class ConfigDefinitions {
   }
 
   /**
-   * Checks the overrides of a topic as a whole.
+   * Validates the complete overrides of a topic.
    *
-   * @throws ConfigException naming the key, if it is unknown, its value is not allowed, or values
-   *     contradict each other
+   * @throws ConfigException if a key is unknown, a value is invalid, or values contradict each
+   *     other; the message names the key
    */
   public static void validateTopic(Map<String, String> overrides) {
     overrides.forEach(
@@ -124,17 +128,17 @@ public final class ConfigDefinitions {
   }
 
   /**
-   * What a configuration file has that does nothing.
+   * The settings in a configuration file that have no effect.
    *
-   * @param ignored names of Kafka's that mean nothing here, by the reason
-   * @param unknown names that nobody knows, in order
+   * @param ignored the Kafka settings that do not apply to Milena, grouped by reason
+   * @param unknown the unrecognized names, sorted
    */
   public record WithoutEffect(Map<String, List<String>> ignored, List<String> unknown) {}
 
   /**
-   * Checks what a node's configuration file and command line say.
+   * Validates a node's static configuration, which comes from its file and command line.
    *
-   * @throws ConfigException naming the key, if its value is not allowed
+   * @throws ConfigException if a value is invalid; the message names the key
    */
   public static WithoutEffect validateFile(Map<String, String> settings) {
     Map<String, List<String>> ignored = new LinkedHashMap<>();
@@ -211,9 +215,10 @@ public final class ConfigDefinitions {
   }
 
   /**
-   * Checks dynamic overrides of one node or of all.
+   * Validates the dynamic overrides of one node, or the cluster defaults.
    *
-   * @throws ConfigException naming the key, if it is unknown or fixed, or its value is not allowed
+   * @throws ConfigException if a key is unknown or read-only, or a value is invalid; the message
+   *     names the key
    */
   public static void validateNode(Map<String, String> overrides) {
     overrides.forEach((name, value) -> {
@@ -237,10 +242,10 @@ public final class ConfigDefinitions {
   }
 
   /**
-   * Checks the overrides of a consumer group.
+   * Validates the overrides of a consumer group.
    *
-   * @param nodeConfig effective node configuration, which has the limits
-   * @throws ConfigException naming the key, if it is unknown or its value is not allowed
+   * @param nodeConfig the effective node configuration, which defines the limits
+   * @throws ConfigException if a key is unknown or a value is invalid; the message names the key
    */
   public static void validateGroup(Map<String, String> overrides, Map<String, String> nodeConfig) {
     overrides.forEach(

@@ -6,16 +6,16 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
-/** Tables that lie beside the classes of this package. */
+/** Reads the configuration tables that are classpath resources of this package. */
 final class ConfigTables {
 
   private ConfigTables() {}
 
-  /** The lines that are neither empty nor a comment. */
+  /** Returns the lines of a table, without blank lines and comments. */
   static List<String> rows(String table) {
     try (InputStream bytes = ConfigTables.class.getResourceAsStream(table)) {
       if (bytes == null) {
-        throw new IllegalStateException("the jar lacks " + table);
+        throw new IllegalStateException("Missing classpath resource " + table);
       }
       return new String(bytes.readAllBytes(), StandardCharsets.UTF_8)
           .lines()

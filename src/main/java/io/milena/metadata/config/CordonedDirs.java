@@ -23,7 +23,10 @@ public record CordonedDirs(List<String> entries) {
   /** The entry that cordons all directories. */
   public static final String ALL = "*";
 
-  /** Where the logs are when an entry of {@code log.dirs} is the node's data directory. */
+  /**
+   * The subdirectory that contains the logs when an entry of {@code log.dirs} is the node's data
+   * directory.
+   */
   private static final String BELOW_DATA_DIRECTORY = "/partitions";
 
   /** Parses a comma-separated list; null cordons nothing. */

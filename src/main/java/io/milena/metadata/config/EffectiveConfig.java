@@ -6,17 +6,16 @@ import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A configuration with the value that holds, and where it comes from, as DescribeConfigs shows it
- * (KIP-226).
+ * The effective value of a configuration and its source, as returned by DescribeConfigs (KIP-226).
  *
- * @param name configuration key
- * @param value null when unset, or when sensitive
- * @param source where the value comes from
- * @param synonyms every place that has a value, the one that holds first
- * @param readOnly true if AlterConfigs cannot change it
- * @param sensitive true for secrets, whose value is never shown
- * @param type type of the value
- * @param documentation for people
+ * @param name the configuration key
+ * @param value the value; null if it is unset or sensitive
+ * @param source the source of the value
+ * @param synonyms the values from all sources, in order of precedence
+ * @param readOnly true if AlterConfigs cannot change the value
+ * @param sensitive true for secrets, whose values are never returned
+ * @param type the type of the value
+ * @param documentation a human-readable description
  */
 public record EffectiveConfig(
     String name,
@@ -29,9 +28,10 @@ public record EffectiveConfig(
     @Nullable String documentation) {
 
   /**
-   * @param name key under which the place has it, such as {@code log.retention.hours}
-   * @param value in that key's unit; null when sensitive
-   * @param source the place
+   * The value from one source.
+   *
+   * @param name the key in that source, such as {@code log.retention.hours}
+   * @param value the value in that key's unit; null if it is sensitive
    */
   public record Synonym(String name, @Nullable String value, ConfigSource source) {}
 }

@@ -19,11 +19,13 @@ import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which configuration holds. From the strongest: the topic's or group's own override, the node's
- * dynamic override, the dynamic default of all nodes, the node's configuration file, the default.
+ * Resolves effective configuration values. In order of precedence, the sources are the topic's or
+ * group's override, the node's dynamic override, the dynamic cluster default, the node's static
+ * configuration, and the built-in default.
  *
- * <p>The {@code staticNodeConfig} of every method is what the node's configuration file and command
- * line say, under Kafka's names; its {@code node.id} says whose dynamic overrides count.
+ * <p>In every method, {@code staticNodeConfig} contains the settings from the node's configuration
+ * file and command line, keyed by Kafka's names. Its {@code node.id} selects the node whose dynamic
+ * overrides apply.
  */
 public final class EffectiveConfigs {
 
@@ -39,7 +41,9 @@ public final class EffectiveConfigs {
 
   private EffectiveConfigs() {}
 
-  /** Every topic configuration that has a value, as it holds for a topic on this node. */
+  /**
+   * Returns the effective configuration of a topic on this node, without keys that have no value.
+   */
   public static Map<String, String> effectiveTopicConfig(
       MetadataImage image, Map<String, String> staticNodeConfig, String topic) {
     Map<String, String> overrides =
@@ -58,7 +62,7 @@ public final class EffectiveConfigs {
     return effective;
   }
 
-  /** One topic configuration as it holds on this node, or null where it has no value. */
+  /** Returns the effective value of a topic configuration on this node, or null if it has none. */
   public static @Nullable String effectiveTopicValue(
       MetadataImage image, Map<String, String> staticNodeConfig, String topic, String name) {
     String override =
@@ -106,13 +110,13 @@ public final class EffectiveConfigs {
                     || fsync.equals(overrides.get(ConfigDefinitions.LOG_DURABILITY)));
   }
 
-  /** One node configuration as it holds on this node, or null where it has no value. */
+  /** Returns the effective value of a node configuration, or null if it has none. */
   public static @Nullable String effectiveNodeValue(
       MetadataImage image, Map<String, String> staticNodeConfig, String name) {
     return firstValue(name, nodePlaces(image, staticNodeConfig));
   }
 
-  /** Every node configuration that has a value, as it holds on this node. */
+  /** Returns the effective configuration of this node, without keys that have no value. */
   public static Map<String, String> effectiveNodeConfig(
       MetadataImage image, Map<String, String> staticNodeConfig) {
     List<Place> places = nodePlaces(image, staticNodeConfig);
@@ -126,7 +130,10 @@ public final class EffectiveConfigs {
     return effective;
   }
 
-  /** What is set of this node, whatever it is, in place of its default. */
+  /**
+   * Returns all settings that are explicitly set for this node, whether statically or dynamically,
+   * including unknown ones.
+   */
   public static Map<String, String> setOfNode(
       MetadataImage image, Map<String, String> staticNodeConfig) {
     Map<String, String> set = new HashMap<>();
@@ -138,7 +145,7 @@ public final class EffectiveConfigs {
     return set;
   }
 
-  /** Every consumer group configuration, as it holds for a group on this node. */
+  /** Returns the effective configuration of a consumer group on this node. */
   public static Map<String, String> effectiveGroupConfig(
       MetadataImage image, Map<String, String> staticNodeConfig, String group) {
     Map<String, String> effective = new HashMap<>();
@@ -150,7 +157,7 @@ public final class EffectiveConfigs {
     return effective;
   }
 
-  /** DescribeConfigs of a topic, in order of name. */
+  /** Returns the DescribeConfigs entries of a topic, sorted by name. */
   public static List<EffectiveConfig> describeTopic(
       MetadataImage image, Map<String, String> staticNodeConfig, String topic) {
     ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
@@ -170,7 +177,7 @@ public final class EffectiveConfigs {
     return described;
   }
 
-  /** DescribeConfigs of a node, in order of name. */
+  /** Returns the DescribeConfigs entries of a node, sorted by name. */
   public static List<EffectiveConfig> describeNode(
       MetadataImage image, Map<String, String> staticNodeConfig) {
     List<Place> places = nodePlaces(image, staticNodeConfig);
@@ -192,7 +199,10 @@ public final class EffectiveConfigs {
     return described;
   }
 
-  /** DescribeConfigs of the default of all nodes: only what is set there, in order of name. */
+  /**
+   * Returns the DescribeConfigs entries of the dynamic cluster defaults that are set, sorted by
+   * name.
+   */
   public static List<EffectiveConfig> describeNodeDefault(MetadataImage image) {
     Map<String, String> defaults = image.overrides(nodeDefault());
     List<EffectiveConfig> described = new ArrayList<>();
@@ -210,7 +220,7 @@ public final class EffectiveConfigs {
     return described;
   }
 
-  /** DescribeConfigs of a consumer group, in order of name. */
+  /** Returns the DescribeConfigs entries of a consumer group, sorted by name. */
   public static List<EffectiveConfig> describeGroup(
       MetadataImage image, Map<String, String> staticNodeConfig, String group) {
     ConfigResource resource = new ConfigResource(ConfigResource.Type.GROUP, group);
@@ -228,7 +238,7 @@ public final class EffectiveConfigs {
     return described;
   }
 
-  /** The resource that holds the dynamic default of all nodes. */
+  /** Returns the resource that holds the dynamic defaults for all nodes. */
   public static ConfigResource nodeDefault() {
     return new ConfigResource(ConfigResource.Type.BROKER, "");
   }
@@ -287,7 +297,7 @@ public final class EffectiveConfigs {
     return null;
   }
 
-  /** A node configuration and those that stand in for it, such as log.retention.hours. */
+  /** Returns the name of a node configuration and its synonyms, such as log.retention.hours. */
   private static List<String> synonymsOfNodeConfig(String name) {
     for (List<NodeSynonym> synonyms : TopicConfigDefinitions.SYNONYMS.values()) {
       if (synonyms.getFirst().name().equals(name)) {
@@ -344,7 +354,10 @@ public final class EffectiveConfigs {
         .toList();
   }
 
-  /** Also those of one listener, and unsupported or unknown ones, where they are set. */
+  /**
+   * Returns the node keys to describe, including listener-specific, unsupported and unknown keys
+   * that are set.
+   */
   private static List<ConfigKey> visibleOfNode(Set<String> set) {
     Map<String, ConfigKey> known = ConfigDefinitions.node().configKeys();
     Stream<ConfigKey> others =

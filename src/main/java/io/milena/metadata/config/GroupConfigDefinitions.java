@@ -6,8 +6,9 @@ import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigDef.Importance;
 
 /**
- * The configurations of a consumer group (KIP-848). The node's {@code group.consumer.*} gives the
- * defaults, and {@code group.consumer.min.*} and {@code group.consumer.max.*} the limits.
+ * Defines the configurations of a consumer group (KIP-848). The node's {@code group.consumer.*}
+ * settings provide the defaults, and {@code group.consumer.min.*} and {@code group.consumer.max.*}
+ * the limits.
  */
 final class GroupConfigDefinitions {
 
@@ -19,31 +20,31 @@ final class GroupConfigDefinitions {
               45_000,
               atLeast(1),
               Importance.MEDIUM,
-              "Silence after which a member is removed.")
+              "The time without heartbeats after which a member is removed from the group.")
           .define(
               "consumer.heartbeat.interval.ms",
               ConfigDef.Type.INT,
               5000,
               atLeast(1),
               Importance.MEDIUM,
-              "Time between the heartbeats of a member.")
+              "The interval between the heartbeats of a member.")
           .define(
               "consumer.assignment.interval.ms",
               ConfigDef.Type.INT,
               1000,
               atLeast(0),
               Importance.MEDIUM,
-              "Least time between two assignments.");
+              "The minimum time between two assignments.");
 
   private GroupConfigDefinitions() {}
 
-  /** The node configuration that a group configuration overrides. */
+  /** Returns the name of the node configuration that a group configuration overrides. */
   static String nodeSynonym(String groupConfig) {
     return "group." + groupConfig;
   }
 
   /**
-   * The node configuration that limits a group configuration.
+   * Returns the name of the node configuration that limits a group configuration.
    *
    * @param bound {@code min} or {@code max}
    */

@@ -10,8 +10,8 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.config.TopicConfig;
 
 /**
- * {@code min.insync.replicas} of whole replica sets. Looks only at topics that have a value of
- * their own: it is asked for while a node fails, and the others inherit one.
+ * Computes {@code min.insync.replicas} for entire replica sets. This runs during failover, so it
+ * scans only the topics that override the setting; all others inherit the same value.
  */
 public final class MinimumBySet {
 
@@ -20,10 +20,10 @@ public final class MinimumBySet {
   private MinimumBySet() {}
 
   /**
-   * One value for each set that has a partition.
+   * Returns the value for each non-empty set, by set ID.
    *
-   * @param nodeConfig the asking node's configuration file, under Kafka's names
-   * @param choice of two topics' values: the smaller or the larger
+   * @param nodeConfig the static configuration of the calling node, keyed by Kafka's names
+   * @param choice combines the values of two topics, by taking the minimum or the maximum
    */
   public static Map<Integer, Integer> of(
       MetadataImage image, Map<String, String> nodeConfig, IntBinaryOperator choice) {
@@ -45,7 +45,7 @@ public final class MinimumBySet {
             }
           }
         });
-    // No topic has an empty name: what holds for it is what topics inherit.
+    // No topic has an empty name, so this lookup returns the inherited default.
     String value = EffectiveConfigs.effectiveTopicValue(image, nodeConfig, "", NAME);
     int inherited = value == null ? 1 : Integer.parseInt(value.trim());
     image

@@ -17,12 +17,15 @@ import org.apache.kafka.common.config.ConfigException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The node (Kafka: broker) configurations that mean something here. They stand in the table {@code
- * node-configs.txt}; the others are {@link UnsupportedNodeConfigs}.
+ * Defines the node (broker) configurations that Milena implements, which are read from the table
+ * {@code node-configs.txt}. Kafka's other settings are listed in {@link UnsupportedNodeConfigs}.
  */
 final class NodeConfigDefinitions {
 
-  /** Rules that the table's column VALUES cannot say, or that topics have, too. */
+  /**
+   * The validators that the table's VALUES column cannot express, or that topic configurations
+   * share.
+   */
   private static final Map<String, Validator> RULES =
       Map.of(
           "compression.type",
@@ -37,21 +40,27 @@ final class NodeConfigDefinitions {
 
   private static final Set<String> DYNAMIC = new HashSet<>();
 
-  /** Those that may change for one listener. */
+  /** The settings that can be changed dynamically for a single listener. */
   private static final Set<String> DYNAMIC_OF_LISTENER = new HashSet<>();
 
   static final ConfigDef DEFINITIONS = read();
 
   private NodeConfigDefinitions() {}
 
-  /** Whether AlterConfigs may change it; the others come from the configuration file only. */
+  /**
+   * Returns whether AlterConfigs may change a setting. Other settings come only from the static
+   * configuration.
+   */
   static boolean isDynamic(String name) {
     return ListenerSetting.parse(name)
         .map(setting -> DYNAMIC_OF_LISTENER.contains(setting.name()))
         .orElseGet(() -> DYNAMIC.contains(name));
   }
 
-  /** A definition by its name, or by the one that it has for a single listener; null for none. */
+  /**
+   * Returns the definition of a setting, whose name may have a listener prefix, or null if there is
+   * none.
+   */
   static @Nullable ConfigKey definition(String name) {
     Optional<ListenerSetting> ofListener = ListenerSetting.parse(name);
     if (ofListener.isEmpty()) {
@@ -137,7 +146,8 @@ final class NodeConfigDefinitions {
   private static void checkOverridesPerIp(String name, @Nullable Object value) {
     for (String entry : String.valueOf(value).split(",", -1)) {
       if (!entry.isBlank() && !entry.strip().matches(".+:\\d{1,9}")) {
-        throw new ConfigException(name, value, "write it as HOST:COUNT[,HOST:COUNT...]");
+        throw new ConfigException(
+            name, value, "Value must have the form HOST:COUNT[,HOST:COUNT...]");
       }
     }
   }

@@ -9,13 +9,14 @@ import org.apache.kafka.common.config.ConfigDef.Importance;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a topic asks of its keys, or of its values, when they are produced: that they name a schema
- * of the right subject. The settings are Confluent Server's, but for that of payloads.
+ * The validation that a topic applies to produced keys or values: they must reference a schema that
+ * is registered under the expected subject. The settings are those of Confluent Server, except for
+ * payload validation.
  *
- * @param hasPayloadChecked whether they must go with that schema, too
+ * @param hasPayloadChecked whether the payload must also conform to that schema
  */
 public record SchemaValidation(boolean isKey, SubjectStrategy strategy, boolean hasPayloadChecked) {
-  /** Where the registry keeps its schemas. */
+  /** The topic in which the schema registry stores its schemas. */
   public static final String TOPIC = "_schemas";
 
   private static final List<Names> PARTS = List.of(new Names("key"), new Names("value"));
@@ -30,7 +31,7 @@ public record SchemaValidation(boolean isKey, SubjectStrategy strategy, boolean 
     }
   }
 
-  /** By the settings of a topic; none for most. */
+  /** Returns the validations that a topic's overrides enable, which for most topics are none. */
   public static List<SchemaValidation> of(Map<String, String> overrides) {
     if (overrides.isEmpty()) {
       return List.of();
@@ -52,7 +53,7 @@ public record SchemaValidation(boolean isKey, SubjectStrategy strategy, boolean 
     return value != null && Boolean.parseBoolean(value.trim());
   }
 
-  /** Adds the settings to those of topics. */
+  /** Adds the validation settings to the topic configuration definitions. */
   static ConfigDef define(ConfigDef topic) {
     String[] strategies =
         Stream.of(SubjectStrategy.values()).map(SubjectStrategy::className).toArray(String[]::new);
@@ -63,7 +64,7 @@ public record SchemaValidation(boolean isKey, SubjectStrategy strategy, boolean 
               ConfigDef.Type.BOOLEAN,
               false,
               Importance.MEDIUM,
-              "Refuses records whose %s does not name a schema that is registered under its subject. Null passes."
+              "Whether to reject records whose %s does not reference a schema that is registered under its subject. Null is always accepted."
                   .formatted(each.part()))
           .define(
               each.strategy(),
@@ -71,14 +72,14 @@ public record SchemaValidation(boolean isKey, SubjectStrategy strategy, boolean 
               SubjectStrategy.TOPIC_NAME.className(),
               ConfigDef.ValidString.in(strategies),
               Importance.LOW,
-              "What the subject of a %s is named after, where that is validated."
+              "The strategy that derives the subject name when the %s is validated."
                   .formatted(each.part()))
           .define(
               each.payloads(),
               ConfigDef.Type.BOOLEAN,
               false,
               Importance.MEDIUM,
-              "As %s, and the %s must be valid by its schema, too."
+              "Like %s, but the %s must also conform to its schema."
                   .formatted(each.ids(), each.part()));
     }
     return topic;

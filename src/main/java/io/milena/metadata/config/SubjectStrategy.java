@@ -5,14 +5,14 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * What the subject of a key's or value's schema is named after, as Confluent's serializers have it.
+ * The strategies by which Confluent's serializers derive the subject name of a key or value schema.
  */
 public enum SubjectStrategy {
-  /** {@code orders-value}. */
+  /** Uses the topic name, as in {@code orders-value}. */
   TOPIC_NAME("io.confluent.kafka.serializers.subject.TopicNameStrategy"),
-  /** {@code shop.Order}. */
+  /** Uses the record name, as in {@code shop.Order}. */
   RECORD_NAME("io.confluent.kafka.serializers.subject.RecordNameStrategy"),
-  /** {@code orders-shop.Order}. */
+  /** Uses both names, as in {@code orders-shop.Order}. */
   TOPIC_RECORD_NAME("io.confluent.kafka.serializers.subject.TopicRecordNameStrategy");
 
   private final String className;
@@ -21,7 +21,7 @@ public enum SubjectStrategy {
     this.className = className;
   }
 
-  /** What settings call it. */
+  /** Returns the class name that selects this strategy in a configuration. */
   public String className() {
     return className;
   }
@@ -31,9 +31,9 @@ public enum SubjectStrategy {
   }
 
   /**
-   * The subject.
+   * Returns the subject name.
    *
-   * @param recordName asked only where it counts
+   * @param recordName called only if the strategy uses the record name
    */
   public String subject(String topic, boolean isKey, Supplier<String> recordName) {
     return switch (this) {

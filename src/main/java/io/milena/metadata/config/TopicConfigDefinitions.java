@@ -15,15 +15,15 @@ import org.apache.kafka.common.config.TopicConfig;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Every topic configuration of Apache Kafka 4.4 with its default and limits, and Milena's own
- * {@code durability} and those of {@link SchemaValidation}; for each, which node configurations
- * stand in where a topic says nothing.
+ * Defines every topic configuration of Apache Kafka 4.4 with its default and limits, as well as
+ * Milena's {@code durability} and the settings of {@link SchemaValidation}. It also lists the node
+ * configurations that provide each topic default.
  */
 final class TopicConfigDefinitions {
 
   private static final int MIN_SEGMENT_BYTES = 1024 * 1024;
 
-  /** The largest array a JVM promises to allocate. */
+  /** The largest array size that every JVM can allocate. */
   private static final int MAX_ARRAY_BYTES = Integer.MAX_VALUE - 8;
 
   static final ConfigDef DEFINITIONS =
@@ -35,20 +35,20 @@ final class TopicConfigDefinitions {
               ValidString.in(
                   ConfigDefinitions.DURABILITY_REPLICATED, ConfigDefinitions.DURABILITY_FSYNC),
               Importance.HIGH,
-              "What an acknowledgement promises. 'replicated' (as Apache Kafka): the record is in"
-                  + " the page cache of every in-sync replica. 'fsync': it has also been forced to"
-                  + " disk.")
+              "The guarantee that an acknowledgement gives. With 'replicated' (as in Apache Kafka),"
+                  + " the record is in the page cache of every in-sync replica. With 'fsync', it"
+                  + " has also been flushed to disk.")
           .defineInternal(
               "internal.segment.bytes",
               ConfigDef.Type.INT,
               null,
               null,
               Importance.LOW,
-              "Overrides segment.bytes, below its limit: for tests.");
+              "Overrides segment.bytes without its lower limit. For tests only.");
 
   /**
-   * Node configurations in whose place a topic configuration stands, most specific first; a unit
-   * other than the topic's is converted.
+   * The node configurations that provide the default of each topic configuration, in order of
+   * precedence.
    */
   static final Map<String, List<NodeSynonym>> SYNONYMS =
       Map.ofEntries(
@@ -109,17 +109,20 @@ final class TopicConfigDefinitions {
   private TopicConfigDefinitions() {}
 
   /**
-   * @param name node configuration
-   * @param factor what one of its units is in the topic configuration's unit
+   * A node configuration that provides a topic default.
+   *
+   * @param name the name of the node configuration
+   * @param factor the multiplier from its unit to the unit of the topic configuration
    */
   record NodeSynonym(String name, long factor) {
     static final long MS_PER_MINUTE = 60_000;
     static final long MS_PER_HOUR = 3_600_000;
 
     /**
-     * The node's value in the topic's unit; a negative one ("no limit") is -1 in every unit.
+     * Converts the node's value to the topic's unit. A negative value means no limit and becomes
+     * -1.
      *
-     * @throws ArithmeticException if it does not fit a long
+     * @throws ArithmeticException if the result overflows a long
      */
     String convert(String value) {
       if (factor == 1) {
@@ -201,14 +204,14 @@ final class TopicConfigDefinitions {
             ConfigDef.Type.LIST,
             "",
             new ThrottledReplicas(),
-            "Replicas whose replication is throttled on the following side: a list of"
+            "The replicas whose replication is throttled on the follower side: a list of"
                 + " partition:node pairs, or * for all.")
         .add(
             "leader.replication.throttled.replicas",
             ConfigDef.Type.LIST,
             "",
             new ThrottledReplicas(),
-            "Replicas whose replication is throttled on the leading side: a list of"
+            "The replicas whose replication is throttled on the leader side: a list of"
                 + " partition:node pairs, or * for all.")
         .add(
             TopicConfig.INDEX_INTERVAL_BYTES_CONFIG,
@@ -371,7 +374,7 @@ final class TopicConfigDefinitions {
     return ValidString.in("CreateTime", "LogAppendTime");
   }
 
-  /** 1 to 9, or -1 for zlib's own default. */
+  /** Returns a validator that accepts 1 to 9, or -1 for zlib's default. */
   static Validator gzipLevels() {
     return ConfigDef.LambdaValidator.with(
         (name, value) -> {
@@ -382,7 +385,7 @@ final class TopicConfigDefinitions {
         () -> "[1,...,9] or -1");
   }
 
-  /** {@code *}, or partition:node pairs. */
+  /** Accepts {@code *} or a list of partition:node pairs. */
   private static final class ThrottledReplicas implements Validator {
     @Override
     public void ensureValid(String name, @Nullable Object value) {

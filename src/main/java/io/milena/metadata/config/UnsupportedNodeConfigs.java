@@ -18,11 +18,16 @@ final class UnsupportedNodeConfigs {
 
   /** How a node treats such a setting. */
   enum Treatment {
-    /** It only tunes, or belongs to a feature that cannot be used. Any value is accepted. */
+    /**
+     * The setting only affects tuning, or belongs to an unavailable feature. Any value is accepted.
+     */
     IGNORED,
-    /** It is passed to the login callback handler. */
+    /** The setting is passed to the login callback handler. */
     DELEGATED,
-    /** It restricts or promises something. Only values that do neither are accepted. */
+    /**
+     * The setting imposes a restriction or gives a guarantee. Only values that do neither are
+     * accepted.
+     */
     REJECTED
   }
 

@@ -1,6 +1,6 @@
 /**
- * Which configurations there are for topics, nodes and groups, with their defaults and limits, and
- * which value holds.
+ * The configurations of topics, nodes and groups: their definitions, defaults and limits, and the
+ * resolution of effective values.
  */
 @NullMarked
 package io.milena.metadata.config;

@@ -6,31 +6,35 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The features of a cluster (KIP-584): what its nodes can do, and what they have agreed to do. Only
- * what works is named here, under Kafka's names.
+ * The cluster's features (KIP-584): the levels that nodes support and the levels that are
+ * finalized. Only implemented features are listed, under Kafka's names.
  */
 public final class ClusterFeatures {
 
-  /** Whether replicas that leave the ISR below its minimum stay eligible as leaders (KIP-966). */
+  /**
+   * The feature that keeps replicas eligible for leadership when they leave an ISR that is below
+   * its minimum size (KIP-966).
+   */
   public static final String ELIGIBLE_LEADER_REPLICAS = "eligible.leader.replicas.version";
 
-  /** Whether voters of the metadata group can be added and removed (KIP-853). */
+  /** The feature that allows adding and removing voters of the metadata quorum (KIP-853). */
   public static final String DYNAMIC_QUORUM = "kraft.version";
 
   /**
-   * How nodes write down what they agree on, and talk to each other: the level is the layout of
-   * {@link MetadataRecordCodec}. It is raised once every node has the new release, and never
-   * lowered; until then a newer release keeps to what the older one knows.
+   * The feature that versions the metadata format and the inter-node protocol. Its level is the
+   * {@link MetadataRecordCodec} version. It is raised after every node has been upgraded, and is
+   * never lowered. Until then, a newer release uses the formats of the older one.
    */
   public static final String FORMATS = "milena.formats.version";
 
   /**
-   * What the nodes do for transactions: 2 is a new epoch for each, partitions that join by the
-   * first batch, and both verified (KIP-890). Clients of older ways are served at every level.
+   * The feature that versions the transaction protocol. At level 2, each transaction gets a new
+   * producer epoch, its first batch adds a partition to it, and both are verified (KIP-890).
+   * Clients that use older protocol versions work at every level.
    */
   public static final String TRANSACTION_VERSION = "transaction.version";
 
-  /** Its highest level, with which a cluster begins. */
+  /** The highest transaction version, which new clusters start with. */
   public static final short TRANSACTION_VERSION_MAX = 2;
 
   private static final List<Feature> SUPPORTED =
@@ -47,18 +51,18 @@ public final class ClusterFeatures {
   private ClusterFeatures() {}
 
   /**
-   * What this release can do.
+   * A feature that this release supports.
    *
-   * @param minLevel lowest level, 0 if it can be switched off
-   * @param maxLevel highest level, inclusive
-   * @param firstLevel level of a cluster that never changed it
+   * @param minLevel the lowest level; 0 if the feature can be disabled
+   * @param maxLevel the highest level, inclusive
+   * @param firstLevel the level in a cluster that has never set it
    */
   public record Feature(String name, short minLevel, short maxLevel, short firstLevel) {}
 
   /**
-   * The levels of a feature that a node can work at.
+   * The range of levels that a node supports for a feature.
    *
-   * @param max inclusive
+   * @param max the highest level, inclusive
    */
   public record Levels(short min, short max) {
     boolean include(short level) {
@@ -71,7 +75,7 @@ public final class ClusterFeatures {
     }
   }
 
-  /** What this release can do, as a node says that registers. */
+  /** Returns the feature ranges of this release, which a node sends when it registers. */
   public static Map<String, Levels> ofThisRelease() {
     return SUPPORTED.stream()
         .collect(
@@ -79,12 +83,12 @@ public final class ClusterFeatures {
                 Feature::name, feature -> new Levels(feature.minLevel(), feature.maxLevel())));
   }
 
-  /** The levels at which a node of other features would not know what the cluster does. */
+  /** Describes each finalized feature level that a node with the given ranges does not support. */
   public static List<String> unknownTo(MetadataImage image, Map<String, Levels> features) {
     return SUPPORTED.stream()
         .filter(feature -> !knows(features, feature.name(), level(image, feature)))
         .map(feature ->
-            "%s %d (it knows %s)"
+            "%s %d (the node supports %s)"
                 .formatted(
                     feature.name(),
                     level(image, feature),
@@ -92,30 +96,33 @@ public final class ClusterFeatures {
         .toList();
   }
 
-  /** Whether a node can work at a level; what it does not name it can do at level 0 only. */
+  /**
+   * Returns whether a node supports a feature level. For a feature that it does not list, it
+   * supports only level 0.
+   */
   public static boolean knows(Map<String, Levels> features, String feature, short level) {
     Levels levels = features.get(feature);
     return levels == null ? level == 0 : levels.include(level);
   }
 
-  /** The layout in which metadata is written in a cluster. */
+  /** Returns the format version in which the cluster writes metadata. */
   public static short formats(MetadataImage image) {
     Short level = image.features().get(FORMATS);
     return level == null ? MetadataRecordCodec.OLDEST_WRITTEN : level;
   }
 
-  /** Every feature, by name. */
+  /** Returns all features that this release supports. */
   public static List<Feature> supported() {
     return SUPPORTED;
   }
 
-  /** The level that the cluster works at; 0 while the feature is off. */
+  /** Returns the finalized level of a feature, or 0 if it is disabled. */
   public static short level(MetadataImage image, Feature feature) {
     Short level = image.features().get(feature.name());
     return level == null ? feature.firstLevel() : level;
   }
 
-  /** The feature of this name, or null. */
+  /** Returns the feature with this name, or null. */
   public static @Nullable Feature find(String name) {
     return SUPPORTED.stream().filter(each -> each.name().equals(name)).findFirst().orElse(null);
   }

@@ -5,13 +5,13 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigResource;
 
 /**
- * What changed between two images; look the new values up in the new image and the old ones in the
- * old.
+ * The keys that changed between two images. The values must be looked up in the images.
  *
- * @param topics ids of topics that were created, deleted or got partitions
- * @param replicaSets ids of sets that are new or changed
- * @param nodes ids of nodes that were registered or changed
- * @param configs resources whose overrides changed
+ * @param topics the IDs of topics that were created or deleted, or whose partitions were added or
+ *     moved
+ * @param replicaSets the IDs of replica sets that were created, changed or removed
+ * @param nodes the IDs of nodes whose registration changed
+ * @param configs the resources whose overrides changed
  */
 public record MetadataDelta(
     Set<Uuid> topics, Set<Integer> replicaSets, Set<Integer> nodes, Set<ConfigResource> configs) {}

@@ -9,19 +9,19 @@ import org.pcollections.HashTreePMap;
 import org.pcollections.PMap;
 
 /**
- * Everything the metadata group has decided, as of one record of its log. Immutable; images share
- * what did not change.
+ * The cluster metadata as of one entry of the metadata log. Images are immutable and share their
+ * unchanged parts.
  *
- * @param appliedIndex index of the last metadata record in this image, 0 for none
- * @param clusterId identifies the cluster; empty before the first record
- * @param nodes by node id
- * @param topics all of them
- * @param replicaSets by set id
- * @param configs overrides by resource: what is not here has its default
- * @param features level that the cluster works at, by feature; what is not here has its first, see
- *     {@link ClusterFeatures}
- * @param security users, rules, quotas and tokens
- * @param next what was not yet given to anybody
+ * @param appliedIndex the index of the last applied log entry, or 0 if there is none
+ * @param clusterId the cluster ID; empty before the first record
+ * @param nodes the registered nodes by ID
+ * @param topics all topics
+ * @param replicaSets the replica sets by ID
+ * @param configs the dynamic configuration overrides by resource
+ * @param features the finalized level of each feature; a missing feature has its initial level (see
+ *     {@link ClusterFeatures})
+ * @param security the credentials, ACLs, quotas and delegation tokens
+ * @param next the next unallocated IDs and epoch
  */
 public record MetadataImage(
     long appliedIndex,
@@ -48,55 +48,55 @@ public record MetadataImage(
           new Next(0, 0, 0));
 
   /**
-   * @param producerId first producer id not yet allocated to a node
-   * @param replicaSetId first id not yet given to a replica set
-   * @param nodeEpoch the node epoch that the next registration gets
+   * The counters from which IDs and epochs are allocated.
+   *
+   * @param producerId the first producer ID not yet allocated to a node
+   * @param replicaSetId the ID of the next replica set
+   * @param nodeEpoch the node epoch of the next registration
    */
   public record Next(long producerId, int replicaSetId, long nodeEpoch) {}
 
-  /** Every topic by its name. */
   public PMap<String, TopicImage> topicsByName() {
     return topics.byName();
   }
 
-  /** Every topic by its id. */
   public PMap<Uuid, TopicImage> topicsById() {
     return topics.byId();
   }
 
-  /** The topic of this name, or null. */
+  /** Returns the topic with this name, or null. */
   public @Nullable TopicImage topic(String name) {
     return topics.byName().get(name);
   }
 
-  /** The topic with this id, or null. */
+  /** Returns the topic with this ID, or null. */
   public @Nullable TopicImage topic(Uuid id) {
     return topics.byId().get(id);
   }
 
-  /** The replica set that holds a partition; the image never names a set that it does not hold. */
+  /** Returns the replica set of a partition, which always exists for a partition of this image. */
   public ReplicaSetImage replicaSetOf(PartitionImage partition) {
     ReplicaSetImage set = replicaSets.get(partition.replicaSetId());
     if (set == null) {
       throw new IllegalStateException(
-          "image " + appliedIndex + " lacks replica set " + partition.replicaSetId());
+          "Metadata image " + appliedIndex + " has no replica set " + partition.replicaSetId());
     }
     return set;
   }
 
-  /** Overrides of a resource, empty when it has none. */
+  /** Returns the configuration overrides of a resource, which may be empty. */
   public PMap<String, String> overrides(ConfigResource resource) {
     PMap<String, String> overrides = configs.get(resource);
     return overrides == null ? HashTreePMap.empty() : overrides;
   }
 
-  /** Whether a node may be given leadership. */
+  /** Returns whether a node is registered, unfenced and not shutting down. */
   public boolean canLead(int nodeId) {
     NodeImage node = nodes.get(nodeId);
     return node != null && !node.fenced() && !node.controlledShutdown();
   }
 
-  /** Whether partitions of a detached set are to come back to this one. */
+  /** Returns whether a detached set is waiting to merge into the given set. */
   public boolean isAwaited(ReplicaSetImage home) {
     return replicaSets.values().stream()
         .anyMatch(set -> set.detached() && set.targetReplicas().equals(home.replicas()));
@@ -127,7 +127,7 @@ public record MetadataImage(
         appliedIndex, clusterId, nodes, topics, replicaSets, configs, features, security, next);
   }
 
-  /** With other overrides. */
+  /** Returns a copy with the given configuration overrides. */
   public MetadataImage withConfigs(PMap<ConfigResource, PMap<String, String>> configs) {
     return new MetadataImage(
         appliedIndex, clusterId, nodes, topics, replicaSets, configs, features, security, next);

@@ -8,35 +8,37 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigResource;
 
 /**
- * A fact in the metadata log. Each is complete in itself: applying one needs no rule, only the
- * image before it.
+ * A record in the metadata log. Records are self-contained: applying one requires only the previous
+ * image, and no decision logic.
  */
 public sealed interface MetadataRecord {
 
-  /** The first record of all. */
+  /** Sets the cluster ID. This is the first record of the log. */
   record ClusterCreated(Uuid clusterId) implements MetadataRecord {}
 
-  /** A node (again) has a registration: all of it. */
+  /** Adds or replaces the complete registration of a node. */
   record NodeRegistered(NodeImage node) implements MetadataRecord {}
 
-  /** A registration is gone for good. */
+  /** Removes the registration of a node. */
   record NodeUnregistered(int nodeId) implements MetadataRecord {}
 
-  /** The cluster works at another level of a feature from now on. */
+  /** Sets the finalized level of a feature. */
   record FeatureChanged(String name, short level) implements MetadataRecord {}
 
-  /** A registration's state. */
+  /** Changes the fencing and shutdown state of a registered node. */
   record NodeChanged(int nodeId, boolean fenced, boolean controlledShutdown)
       implements MetadataRecord {}
 
-  /** A replica set is new or differs: all of it. */
+  /** Adds or replaces the complete state of a replica set. */
   record ReplicaSetChanged(ReplicaSetImage set) implements MetadataRecord {}
 
-  /** A replica set that no partition is in is gone. */
+  /** Removes an empty replica set. */
   record ReplicaSetRemoved(int id) implements MetadataRecord {}
 
   /**
-   * @param replicaSetIds the set of each partition, by index
+   * Creates a topic.
+   *
+   * @param replicaSetIds the replica set of each partition, in partition order
    */
   record TopicCreated(String name, Uuid id, boolean internal, List<Integer> replicaSetIds)
       implements MetadataRecord {
@@ -46,7 +48,9 @@ public sealed interface MetadataRecord {
   }
 
   /**
-   * @param replicaSetIds the set of each new partition, which follow those there are
+   * Appends partitions to a topic.
+   *
+   * @param replicaSetIds the replica set of each new partition, in partition order
    */
   record PartitionsAdded(Uuid topicId, List<Integer> replicaSetIds) implements MetadataRecord {
     public PartitionsAdded {
@@ -55,9 +59,9 @@ public sealed interface MetadataRecord {
   }
 
   /**
-   * Partitions are in another set from now on.
+   * Moves partitions to other replica sets.
    *
-   * @param replicaSetIds the new set of each, by partition
+   * @param replicaSetIds the new set of each moved partition, by partition index
    */
   record PartitionsMoved(Uuid topicId, Map<Integer, Integer> replicaSetIds)
       implements MetadataRecord {
@@ -66,11 +70,13 @@ public sealed interface MetadataRecord {
     }
   }
 
-  /** A topic and its overrides are gone. */
+  /** Deletes a topic and its configuration overrides. */
   record TopicDeleted(Uuid topicId) implements MetadataRecord {}
 
   /**
-   * @param changes new values by key; empty to drop the override
+   * Changes the configuration overrides of a resource.
+   *
+   * @param changes the new values by key; an empty value removes the override
    */
   record ConfigsChanged(ConfigResource resource, Map<String, Optional<String>> changes)
       implements MetadataRecord {
@@ -80,10 +86,12 @@ public sealed interface MetadataRecord {
   }
 
   /**
-   * @param nextProducerId first producer id not yet allocated
+   * Allocates a block of producer IDs.
+   *
+   * @param nextProducerId the first producer ID that is still unallocated
    */
   record ProducerIdsAllocated(long nextProducerId) implements MetadataRecord {}
 
-  /** Who may do what, or how much, is not as it was. */
+  /** Changes an ACL, credential, quota or delegation token. */
   record SecurityChanged(SecurityRecord change) implements MetadataRecord {}
 }

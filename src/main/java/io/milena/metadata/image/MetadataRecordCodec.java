@@ -15,7 +15,7 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigResource;
 
 /**
- * The bytes of metadata records and of whole images.
+ * Serializes metadata log entries and snapshots.
  *
  * <pre>
  * entry     version u8 · count varint · record...
@@ -26,31 +26,31 @@ import org.apache.kafka.common.config.ConfigResource;
  * record    type u8 · the record's fields in their order
  * </pre>
  *
- * <p>Values are written as {@link BytesWriter} does. Equal records have equal bytes.
+ * <p>Values are encoded by {@link BytesWriter}. Equal records produce identical bytes.
  *
- * <p>A new kind of record, or another field, is a new version. It is written once the cluster has
- * agreed on it ({@link ClusterFeatures#FORMATS}), so that nodes of the release before can be part
- * of the cluster until then; a reader refuses what is newer than it. Version 1 (one node) had no
- * reassignments, version 2 no replicas that are offline on a node that runs, version 3 no leaders
- * placed by load, version 4 neither features of nodes nor their default durability, version 5
- * neither anything about security nor sizes of heaps. Snapshots before version 7 omit {@link
- * RemovedReplicas}.
+ * <p>A new record type or field requires a new version. That version is written only after the
+ * cluster has finalized it ({@link ClusterFeatures#FORMATS}), so that nodes of the previous release
+ * can remain in the cluster until then. A reader rejects versions newer than its own.
+ *
+ * <p>Version 1 supported a single node. Version 2 added reassignments, version 3 offline replicas,
+ * version 4 leaders placed by load, version 5 the features and default durability of nodes, and
+ * version 6 security metadata and heap sizes. Version 7 added {@link RemovedReplicas} to snapshots.
  */
 public final class MetadataRecordCodec {
 
-  /** The newest version that this release knows. */
+  /** The newest version that this release supports. */
   public static final short NEWEST = 7;
 
   /** The first version whose snapshots include recent topic deletions and replica moves. */
   private static final short WITH_REMOVED_REPLICAS = 7;
 
-  /** The first version that has the heaps of nodes. */
+  /** The first version that includes the heap size of each node. */
   public static final short WITH_HEAPS = 6;
 
-  /** The oldest that it can write, for a cluster with nodes of older releases. */
+  /** The oldest version that this release can write, for clusters with nodes of older releases. */
   public static final short OLDEST_WRITTEN = 5;
 
-  /** The first that has users, ACLs, quotas and delegation tokens. */
+  /** The first version that includes SCRAM credentials, ACLs, quotas and delegation tokens. */
   public static final short WITH_SECURITY = 6;
 
   private static final int CLUSTER_CREATED = 1;
@@ -71,9 +71,9 @@ public final class MetadataRecordCodec {
   private MetadataRecordCodec() {}
 
   /**
-   * The records of one entry of the log.
+   * Serializes the records of one log entry.
    *
-   * @param version as {@link ClusterFeatures#formats} says
+   * @param version the version returned by {@link ClusterFeatures#formats}
    */
   public static byte[] encode(List<MetadataRecord> records, short version) {
     BytesWriter out = new BytesWriter();
@@ -83,16 +83,16 @@ public final class MetadataRecordCodec {
   }
 
   /**
-   * The reverse of {@link #encode}.
+   * Deserializes the output of {@link #encode}.
    *
-   * @throws UnreadableBytesException if the bytes are damaged, or of a newer version
+   * @throws UnreadableBytesException if the bytes are corrupt or have a newer version
    */
   public static List<MetadataRecord> decode(byte[] bytes) {
     BytesReader in = open(bytes, "metadata entry");
     return in.whole(() -> readAll(in));
   }
 
-  /** A whole image. */
+  /** Serializes an image as a snapshot. */
   public static byte[] encodeImage(MetadataImage image) {
     BytesWriter out = new BytesWriter();
     short version = ClusterFeatures.formats(image);
@@ -109,9 +109,9 @@ public final class MetadataRecordCodec {
   }
 
   /**
-   * The reverse of {@link #encodeImage}.
+   * Deserializes the output of {@link #encodeImage}.
    *
-   * @throws UnreadableBytesException if the bytes are damaged, or of a newer version
+   * @throws UnreadableBytesException if the bytes are corrupt or have a newer version
    */
   public static MetadataImage decodeImage(byte[] bytes) {
     BytesReader in = open(bytes, "metadata snapshot");
@@ -129,7 +129,7 @@ public final class MetadataRecordCodec {
     });
   }
 
-  /** Records that build an image from an empty one, in an order that depends on it alone. */
+  /** Returns the records that rebuild the image from an empty one, in a deterministic order. */
   static List<MetadataRecord> recordsOf(MetadataImage image) {
     List<MetadataRecord> records = new ArrayList<>();
     image.clusterId().ifPresent(id -> records.add(new MetadataRecord.ClusterCreated(id)));
@@ -177,7 +177,7 @@ public final class MetadataRecordCodec {
           what
               + " has version "
               + version
-              + ", this node reads up to "
+              + ", but this node supports only versions up to "
               + NEWEST
               + ": start it with the release that wrote it, or a later one");
     }

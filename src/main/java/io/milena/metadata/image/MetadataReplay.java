@@ -14,28 +14,33 @@ import org.pcollections.PMap;
 import org.pcollections.PVector;
 import org.pcollections.TreePVector;
 
-/** The only way an image changes: record by record. */
+/** Applies metadata records to an image. This is the only way in which an image changes. */
 public final class MetadataReplay {
 
   private MetadataReplay() {}
 
   /**
-   * @param image with every record applied
-   * @param delta what that changed
+   * The result of applying a log entry.
+   *
+   * @param image the image with every record applied
+   * @param delta the keys that changed
    */
   public record Applied(MetadataImage image, MetadataDelta delta) {}
 
   /**
    * Applies the records of one committed entry.
    *
-   * @param index the entry's index in the log, above the image's
-   * @throws IllegalStateException if a record does not fit the image: the log is not the one that
-   *     made it
+   * @param index the entry's log index, which must be greater than the image's
+   * @throws IllegalStateException if a record is inconsistent with the image, which means that the
+   *     image was built from a different log
    */
   public static Applied apply(MetadataImage image, long index, List<MetadataRecord> records) {
     if (index <= image.appliedIndex()) {
       throw new IllegalStateException(
-          "metadata entry " + index + " is not above the image's " + image.appliedIndex());
+          "Metadata entry "
+              + index
+              + " is not after the image's applied index "
+              + image.appliedIndex());
     }
     Set<Uuid> topics = new HashSet<>();
     Set<Integer> replicaSets = new HashSet<>();
@@ -73,7 +78,7 @@ public final class MetadataReplay {
             Set.copyOf(topics), Set.copyOf(replicaSets), Set.copyOf(nodes), Set.copyOf(configs)));
   }
 
-  /** The delta from {@link MetadataImage#EMPTY} to an image: everything. */
+  /** Returns the delta from {@link MetadataImage#EMPTY} to the given image. */
   public static MetadataDelta everything(MetadataImage image) {
     return new MetadataDelta(
         Set.copyOf(image.topicsById().keySet()),
@@ -83,9 +88,9 @@ public final class MetadataReplay {
   }
 
   /**
-   * The image with one record applied; {@code appliedIndex} stays.
+   * Applies one record without changing {@code appliedIndex}.
    *
-   * @throws IllegalStateException if the record does not fit the image
+   * @throws IllegalStateException if the record is inconsistent with the image
    */
   public static MetadataImage replay(MetadataImage image, MetadataRecord record) {
     return switch (record) {
@@ -144,7 +149,7 @@ public final class MetadataReplay {
   private static MetadataImage changeNode(MetadataImage image, MetadataRecord.NodeChanged changed) {
     NodeImage node = image.nodes().get(changed.nodeId());
     if (node == null) {
-      throw new IllegalStateException("record changes an unknown node: " + changed);
+      throw new IllegalStateException("Metadata record changes an unknown node: " + changed);
     }
     NodeImage next =
         new NodeImage(
@@ -167,7 +172,11 @@ public final class MetadataReplay {
       MetadataImage image, MetadataRecord.TopicCreated created) {
     if (image.topic(created.name()) != null || image.topic(created.id()) != null) {
       throw new IllegalStateException(
-          "record creates topic " + created.name() + " (" + created.id() + ") a second time");
+          "Metadata record creates topic "
+              + created.name()
+              + " ("
+              + created.id()
+              + ") a second time");
     }
     return withTopic(
         image,
@@ -196,7 +205,7 @@ public final class MetadataReplay {
       int partition = move.getKey();
       if (partition < 0 || partition >= partitions.size()) {
         throw new IllegalStateException(
-            "record moves unknown partition " + topic.name() + "-" + partition);
+            "Metadata record moves unknown partition " + topic.name() + "-" + partition);
       }
       ReplicaSetImage before = image.replicaSets().get(partitions.get(partition).replicaSetId());
       ReplicaSetImage after = image.replicaSets().get(move.getValue());
@@ -230,7 +239,7 @@ public final class MetadataReplay {
   private static TopicImage existing(MetadataImage image, Uuid topicId) {
     TopicImage topic = image.topic(topicId);
     if (topic == null) {
-      throw new IllegalStateException("record about unknown topic " + topicId);
+      throw new IllegalStateException("Metadata record refers to unknown topic " + topicId);
     }
     return topic;
   }

@@ -10,23 +10,22 @@ import org.jspecify.annotations.Nullable;
 /**
  * A registered node.
  *
- * @param id node id, 0 or more, kept in the node's data directory
- * @param incarnation random id of this life of the process; a node that comes back is a new
- *     incarnation
- * @param nodeEpoch version of the registration (Kafka: broker epoch): grows with every registration
- *     in the cluster
- * @param endpoints where it is reached by the Kafka protocol: first by the other nodes, and by
- *     clients of each listener
- * @param clusterAddress where the other nodes reach it
- * @param rack {@code broker.rack}, if set
- * @param logDirs ids of its log directories
- * @param fenced true from registration until it has caught up, and after it was found dead: never a
- *     leader, not shown to clients
- * @param controlledShutdown true once it asked to leave: leads nothing and gets no leadership
- * @param fsyncByDefault whether its file says {@code log.durability=fsync}: what topics are on disk
- *     before they are acknowledged, should its machine crash in this life
- * @param features what its release can do, by name (KIP-584)
- * @param heapBytes how large its heap may become, for {@link ReplicaRoom}; 0 where nobody knows
+ * @param id the non-negative node ID, which is stored in the node's data directory
+ * @param incarnation a random ID that changes each time the process starts
+ * @param nodeEpoch the version of the registration (Kafka's broker epoch), which increases with
+ *     every registration in the cluster
+ * @param endpoints the Kafka protocol endpoints, one for each listener; other nodes use the first
+ * @param clusterAddress the Akka remoting address
+ * @param rack the value of {@code broker.rack}, if set
+ * @param logDirs the IDs of the node's log directories
+ * @param fenced true from registration until the node has caught up, and after it is considered
+ *     failed; a fenced node is never a leader and is hidden from clients
+ * @param controlledShutdown true after the node has requested a controlled shutdown; it is then no
+ *     longer elected leader
+ * @param fsyncByDefault whether its static configuration has {@code log.durability=fsync}, which
+ *     determines the topics whose acknowledged records survive a machine crash in this incarnation
+ * @param features the feature levels that its release supports, by name (KIP-584)
+ * @param heapBytes the maximum heap size, used by {@link ReplicaRoom}; 0 if unknown
  */
 public record NodeImage(
     int id,
@@ -48,12 +47,12 @@ public record NodeImage(
     logDirs = List.copyOf(logDirs);
   }
 
-  /** Where the other nodes reach it by the Kafka protocol. */
+  /** Returns the endpoint that other nodes use for Kafka protocol requests. */
   public Endpoint endpointForNodes() {
     return endpoints.getFirst();
   }
 
-  /** Where clients of a listener reach it; null if it does not have that listener. */
+  /** Returns the advertised endpoint of a listener, or null if the node has no such listener. */
   public @Nullable Endpoint endpoint(String listener) {
     for (Endpoint endpoint : endpoints) {
       if (endpoint.listener().equals(listener)) {
@@ -64,24 +63,29 @@ public record NodeImage(
   }
 
   /**
-   * @param listener name of the listener, such as PLAINTEXT, or {@link #OF_NODES}
-   * @param host as advertised to clients
-   * @param port as advertised to clients
-   * @param securityProtocol Kafka's name of it, such as PLAINTEXT
+   * An advertised Kafka protocol endpoint.
+   *
+   * @param listener the listener name, such as PLAINTEXT, or {@link #OF_NODES}
+   * @param host the advertised host
+   * @param port the advertised port
+   * @param securityProtocol Kafka's name of the security protocol, such as PLAINTEXT
    */
   public record Endpoint(String listener, String host, int port, String securityProtocol) {
 
     /**
-     * In place of a listener, whose name is in upper case: where other nodes reach one that clients
-     * alone could reach by what it advertises.
+     * The pseudo listener name of the inter-node endpoint, for a node whose advertised addresses
+     * are reachable only by clients. It cannot collide with real listener names, which are upper
+     * case.
      */
     public static final String OF_NODES = "nodes";
   }
 
-  /** Where a node's actor system listens for the other nodes (Akka remoting over TCP). */
+  /**
+   * The address on which a node's actor system listens for other nodes (Akka remoting over TCP).
+   */
   public record ClusterAddress(String host, int port) {
 
-    /** Of a node that is somewhere, but nobody has said where. */
+    /** The placeholder for a node whose address is not known. */
     public static final ClusterAddress UNKNOWN = new ClusterAddress("", 0);
 
     @Override

@@ -1,10 +1,9 @@
 package io.milena.metadata.image;
 
 /**
- * One partition of a topic: which replica set holds it. Leader, epoch and in-sync replicas are
- * facts of the set.
+ * One partition of a topic. Its leader, leader epoch and ISR are those of its replica set.
  *
- * @param partition index in the topic, from 0
- * @param replicaSetId the set, see {@link ReplicaSetImage}
+ * @param partition the zero-based partition index
+ * @param replicaSetId the ID of its {@link ReplicaSetImage}
  */
 public record PartitionImage(int partition, int replicaSetId) {}

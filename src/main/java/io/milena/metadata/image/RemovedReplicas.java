@@ -19,10 +19,10 @@ import org.pcollections.OrderedPSet;
 public record RemovedReplicas(
     OrderedPSet<Uuid> deletedTopics, OrderedPMap<Replica, Integer> moves) {
 
-  /** How many deletions, and how many moves, are remembered. */
+  /** The maximum number of retained deletions, and of retained moves. */
   public static final int LIMIT = 10_000;
 
-  /** Remembers nothing. */
+  /** The instance without any deletions or moves. */
   public static final RemovedReplicas EMPTY =
       new RemovedReplicas(OrderedPSet.empty(), OrderedPMap.empty());
 

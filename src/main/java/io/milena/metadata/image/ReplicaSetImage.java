@@ -5,26 +5,30 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * An ordered list of nodes that hold the same partitions, with the facts of leadership they share.
+ * A replica set: an ordered list of nodes that host the same partitions, together with the
+ * leadership state that those partitions share.
  *
- * @param id identifies the set in the cluster, from 0, never reused
- * @param replicas assigned node ids; the first is the preferred leader. During a reassignment the
- *     target first, then those that leave; a set's list never grows
- * @param addingReplicas those of {@code replicas} that a reassignment under way adds (KIP-455)
- * @param removingReplicas those of {@code replicas} that it removes once the added ones are in sync
- * @param leader node id of the leader, or {@link #NO_LEADER}
- * @param leaderEpoch version of leadership: grows with every grant, from 0
- * @param isr in-sync replicas (KIP-966 keeps the last one here or in {@code elr})
- * @param elr eligible leader replicas: out of the ISR, yet with every committed record (KIP-966)
- * @param lastKnownElr members of an earlier ISR that stopped uncleanly (KIP-966)
- * @param partitionEpoch version of this whole record: grows with every change, from 0
- * @param detached true while partitions differ from the set where they belong (a reassignment, a
- *     damaged replica, unclean election): nothing is placed in it, and it is merged back when it
- *     can
- * @param offline those of {@code replicas} that run, yet cannot use their logs (a dead disk): they
- *     lead nothing and are not in sync until their node has been registered anew
- * @param placedLeader which of {@code replicas} shall lead before the first, as that spreads the
- *     load of the cluster better (see {@link LoadBalance}), or {@link #NO_LEADER}; never the first
+ * @param id the cluster-wide ID, starting at 0 and never reused
+ * @param replicas the assigned node IDs, of which the first is the preferred leader. During a
+ *     reassignment, the target replicas precede those being removed. The list of a set never grows.
+ * @param addingReplicas the replicas that the current reassignment adds (KIP-455)
+ * @param removingReplicas the replicas that it removes after the added ones are in sync
+ * @param leader the node ID of the leader, or {@link #NO_LEADER}
+ * @param leaderEpoch the leader epoch, which starts at 0 and increases with every election
+ * @param isr the in-sync replicas; under KIP-966, the last one stays here or in {@code elr}
+ * @param elr the eligible leader replicas, which are outside the ISR but have every committed
+ *     record (KIP-966)
+ * @param lastKnownElr former ISR members that shut down uncleanly (KIP-966)
+ * @param partitionEpoch the version of this record, which starts at 0 and increases with every
+ *     change
+ * @param detached true if the set temporarily holds partitions whose state differs from that of
+ *     their shared set, because of a reassignment, a corrupt replica or an unclean election. A
+ *     detached set receives no new partitions, and is merged back as soon as possible.
+ * @param offline the replicas whose nodes are running but cannot use their logs, for example after
+ *     a disk failure. They cannot lead or join the ISR until the node registers again or reports
+ *     the logs as usable.
+ * @param placedLeader the replica that should lead instead of the preferred one to balance the load
+ *     (see {@link LoadBalance}), or {@link #NO_LEADER}; never the first replica
  */
 public record ReplicaSetImage(
     int id,
@@ -41,7 +45,7 @@ public record ReplicaSetImage(
     List<Integer> offline,
     int placedLeader) {
 
-  /** In place of a node id: the set has no leader. */
+  /** The node ID that means that there is no leader. */
   public static final int NO_LEADER = -1;
 
   public ReplicaSetImage {
@@ -54,7 +58,7 @@ public record ReplicaSetImage(
     offline = List.copyOf(offline);
   }
 
-  /** A set whose leader nobody placed. */
+  /** Creates a set without a placed leader. */
   public ReplicaSetImage(
       int id,
       List<Integer> replicas,
@@ -84,7 +88,7 @@ public record ReplicaSetImage(
         NO_LEADER);
   }
 
-  /** A set whose replicas can all use their logs. */
+  /** Creates a set without offline replicas or a placed leader. */
   public ReplicaSetImage(
       int id,
       List<Integer> replicas,
@@ -112,17 +116,21 @@ public record ReplicaSetImage(
         List.of());
   }
 
-  /** Whether the load of the cluster decided who shall lead, not the order of the assignment. */
+  /** Returns whether load balancing has overridden the preferred leader. */
   public boolean isPlaced() {
     return placedLeader != NO_LEADER;
   }
 
-  /** Who leads when all is well: the placed leader, else the preferred one. */
+  /**
+   * Returns the desired leader: the placed leader if there is one, otherwise the preferred leader.
+   */
   public int wantedLeader() {
     return isPlaced() ? placedLeader : replicas.getFirst();
   }
 
-  /** The replicas in the order in which they shall lead: the wanted leader, then as assigned. */
+  /**
+   * Returns the replicas in election order: the desired leader first, then the rest as assigned.
+   */
   public List<Integer> leaderOrder() {
     return isPlaced()
         ? Stream.concat(
@@ -131,23 +139,23 @@ public record ReplicaSetImage(
         : replicas;
   }
 
-  /** Whether a reassignment is under way. */
+  /** Returns whether a reassignment is in progress. */
   public boolean isReassigning() {
     return !addingReplicas.isEmpty() || !removingReplicas.isEmpty();
   }
 
   /**
-   * How many replicas must be in sync for anything to be committed: as many as is configured, but
-   * no more than there are without those that a reassignment adds. Partitions that get more
-   * replicas than before go on while these are copied.
+   * Returns the ISR size that is required to commit records. This is the configured value, capped
+   * at the number of replicas other than those being added. A partition whose replication factor is
+   * being increased therefore stays writable while the new replicas catch up.
    *
-   * @param configured {@code min.insync.replicas}
+   * @param configured the value of {@code min.insync.replicas}
    */
   public int minInSyncReplicas(int configured) {
     return Math.clamp(configured, 1, Math.max(1, replicas.size() - addingReplicas.size()));
   }
 
-  /** Where the partitions shall be: the assigned replicas without those that are to leave. */
+  /** Returns the assigned replicas other than those being removed. */
   public List<Integer> targetReplicas() {
     return removingReplicas.isEmpty()
         ? replicas

@@ -8,12 +8,12 @@ import org.pcollections.HashTreePMap;
 import org.pcollections.PMap;
 
 /**
- * The topics of an image, and how many partitions each replica set has: to learn that, nobody has
- * to go through all of them.
+ * The topics of an image. The partition count of each replica set is maintained here, so that
+ * reading it does not require a scan of all topics.
  *
- * @param byName every topic by its name
- * @param byId the same topics by id
- * @param partitionsBySet number of partitions, above 0, by set id
+ * @param byName the topics by name
+ * @param byId the same topics by ID
+ * @param partitionsBySet the number of partitions by replica set ID; empty sets have no entry
  * @param removed the most recent topic deletions and replica moves
  */
 public record TopicsImage(
@@ -22,12 +22,12 @@ public record TopicsImage(
     PMap<Integer, Integer> partitionsBySet,
     RemovedReplicas removed) {
 
-  /** No topic. */
+  /** The image without any topics. */
   public static final TopicsImage EMPTY =
       new TopicsImage(
           HashTreePMap.empty(), HashTreePMap.empty(), HashTreePMap.empty(), RemovedReplicas.EMPTY);
 
-  /** With a topic, in place of the one that had its id. */
+  /** Adds a topic, replacing any topic with the same ID. */
   public TopicsImage plus(TopicImage topic) {
     return new TopicsImage(
         byName.plus(topic.name(), topic),

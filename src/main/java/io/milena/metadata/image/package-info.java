@@ -1,6 +1,6 @@
 /**
- * The facts: metadata records, the immutable image that they build, and their bytes in the log and
- * in snapshots.
+ * Metadata records, the immutable image that they build, and their serialization in the log and in
+ * snapshots.
  */
 @NullMarked
 package io.milena.metadata.image;

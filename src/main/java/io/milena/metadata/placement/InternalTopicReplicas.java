@@ -18,13 +18,16 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.internals.Topic;
 
 /**
- * The replicas that the cluster's own topics lack. They are created with as many as there are live
- * nodes; as others join they get more, until they have what the configuration asks for. Topics that
- * clients asked for stay as they were created.
+ * Finds the replicas that internal topics are missing. These topics are created with no more
+ * replicas than there are live nodes, and gain replicas as nodes join until they reach the
+ * configured replication factor. Topics created by clients are never changed this way.
  */
 public final class InternalTopicReplicas {
 
-  /** Partitions that get replicas at a time: each copies its log, and changes its leader epoch. */
+  /**
+   * The maximum number of partitions that gain replicas at a time. Each one copies its log and
+   * changes its leader epoch.
+   */
   static final int STEP_PARTITIONS_MAX = 10;
 
   private static final Map<String, String> REPLICATION_FACTORS =
@@ -39,11 +42,11 @@ public final class InternalTopicReplicas {
   private InternalTopicReplicas() {}
 
   /**
-   * The reassignments to begin now: they add replicas on live nodes, and take away none but those
-   * of nodes that were unregistered. Partitions that are being reassigned are left alone.
+   * Returns the reassignments to start now. They add replicas on live nodes, and remove only
+   * replicas on unregistered nodes. Partitions that are already being reassigned are skipped.
    *
-   * @param nodeConfig the deciding node's configuration file
-   * @return none while an earlier step is under way
+   * @param nodeConfig the static configuration of the deciding node
+   * @return the reassignments; none for a topic whose previous step is still in progress
    */
   public static List<Reassignment> missing(MetadataImage image, Map<String, String> nodeConfig) {
     List<Reassignment> missing = new ArrayList<>();
@@ -67,16 +70,16 @@ public final class InternalTopicReplicas {
     for (PartitionImage partition : topic.partitions()) {
       ReplicaSetImage set = image.replicaSetOf(partition);
       if (!live.contains(set.leader())) {
-        continue; // Nobody could copy anything.
+        continue; // There is no leader to copy from.
       }
-      // One that waits for a node that is gone for good begins anew.
+      // A reassignment that is waiting for an unregistered node is restarted.
       if (!image.nodes().keySet().containsAll(set.addingReplicas()) || !set.isReassigning()) {
         if (registered(image, set).size() < replicationFactor
             && !set.replicas().containsAll(candidates)) {
           lacking.add(partition);
         }
       } else if (live.containsAll(set.addingReplicas())) {
-        return List.of(); // One that waits for a node that is gone must not hold up the others.
+        return List.of(); // Only a step whose new replicas are live delays the next one.
       }
     }
     if (lacking.isEmpty()) {

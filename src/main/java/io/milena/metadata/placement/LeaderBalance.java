@@ -11,31 +11,31 @@ import java.util.Set;
 import java.util.function.IntPredicate;
 
 /**
- * Which sets go by themselves from a leader that works to the one that is wanted: the preferred
- * one, or the one that {@link LoadBalance} placed. They do once that one has been in service for a
- * while: a process that has just started still interprets its code, and clients would feel it. One
- * thread at a time.
+ * Determines which replica sets move automatically from a healthy leader to the desired one, which
+ * is the preferred replica or the one that {@link LoadBalance} placed. A set moves only after the
+ * desired leader has been in service for a while, because a newly started JVM still interprets its
+ * code and would slow clients down. This class is not thread-safe.
  */
 public final class LeaderBalance {
 
   /**
-   * The settings of Kafka.
+   * Kafka's settings for automatic leader rebalancing.
    *
-   * @param enabled {@code auto.leader.rebalance.enable}; false leaves it to ElectLeaders, and has
-   *     nothing placed by load
-   * @param settling {@code leader.imbalance.check.interval.seconds}: how long a node has been in
-   *     service before leaders return to it
-   * @param imbalanceMaxPercent {@code leader.imbalance.per.broker.percentage}: of the partitions
-   *     that prefer a node, how many may be led by others before they return
+   * @param enabled {@code auto.leader.rebalance.enable}; if false, only ElectLeaders moves healthy
+   *     leaders, and no leaders are placed by load
+   * @param settling {@code leader.imbalance.check.interval.seconds}: how long a node must be in
+   *     service before leadership returns to it
+   * @param imbalanceMaxPercent {@code leader.imbalance.per.broker.percentage}: the percentage of a
+   *     node's preferred partitions that other nodes may lead before leadership returns to it
    */
   public record Settings(boolean enabled, Duration settling, int imbalanceMaxPercent) {
-    /** Return at once. */
+    /** Settings that return leadership immediately. */
     public static final Settings AT_ONCE = new Settings(true, Duration.ZERO, 0);
   }
 
   private final Settings settings;
 
-  /** Of nodes that can lead. */
+  /** The uptime of the nodes that can lead. */
   private final NodeLives lives = new NodeLives();
 
   public LeaderBalance(Settings settings) {
@@ -43,9 +43,9 @@ public final class LeaderBalance {
   }
 
   /**
-   * Which sets may move from a leader that works.
+   * Returns a test of whether the set with a given ID may move away from a healthy leader.
    *
-   * @param nowNanos monotonic time
+   * @param nowNanos the monotonic time
    */
   public IntPredicate check(MetadataImage image, long nowNanos) {
     if (!settings.enabled()) {

@@ -10,24 +10,25 @@ import java.util.Set;
 import java.util.function.IntPredicate;
 
 /**
- * Where the leader of a replica set should live: the one rule behind what Raft grants in an
- * emergency, what it grants when a leader resigns, and where cluster sharding puts the set's
- * entity. That all three agree is why an entity that follows an emergency finds its claim granted.
+ * Chooses the leader of a replica set. The same rule determines the leader after a failure, the
+ * successor of a resigning leader, and the node on which cluster sharding starts the set's entity.
+ * Because all three agree, an entity that starts after a failover finds that its node already is
+ * the leader.
  *
- * <p>The rule sees the image only. The load of nodes has its say by a fact in it, the placed leader
- * of a set, which {@link LoadBalance} decides.
+ * <p>The rule depends only on the image. Load affects it through a set's placed leader, which
+ * {@link LoadBalance} chooses.
  */
 public final class LeaderPlacement {
 
   private LeaderPlacement() {}
 
   /**
-   * The first replica that is in sync and can lead, the placed leader before the order of the
-   * assignment; without one, the first that is eligible and can lead (KIP-966); empty when nobody
-   * may lead without losing committed records. Where every machine that had them has crashed, the
-   * last one that had, as nobody has more.
+   * Returns the first live ISR member, considering the placed leader first and then the assignment
+   * order. If there is none, returns the first live ELR member (KIP-966). If the machines of all
+   * replicas with the committed records have crashed, the last known ELR is used, because no other
+   * replica has more data. Returns empty if none of these replicas can lead.
    *
-   * @param canLead which nodes are live
+   * @param canLead tests whether a node is live
    */
   public static OptionalInt choose(ReplicaSetImage set, IntPredicate canLead) {
     OptionalInt inSync =
@@ -50,18 +51,21 @@ public final class LeaderPlacement {
         .findFirst();
   }
 
-  /** The same for a set of an image; empty also when there is no such set. */
+  /**
+   * Chooses the leader of the set with this ID, or returns empty if there is no candidate or no
+   * such set.
+   */
   public static OptionalInt choose(MetadataImage image, int setId) {
     ReplicaSetImage set = image.replicaSets().get(setId);
     return set == null ? OptionalInt.empty() : choose(set, node -> image.canLead(node));
   }
 
   /**
-   * The choice once a node that leads has resigned: an in-sync one only, as nothing forces an
-   * election of less.
+   * Chooses the successor of a resigning leader. Only ISR members qualify, because the election is
+   * voluntary.
    *
-   * @param leaving who resigns
-   * @param canLead which nodes are live
+   * @param leaving the resigning node
+   * @param canLead tests whether a node is live
    */
   public static OptionalInt successor(ReplicaSetImage set, int leaving, IntPredicate canLead) {
     OptionalInt choice = choose(set, node -> node != leaving && canLead.test(node));
@@ -70,18 +74,22 @@ public final class LeaderPlacement {
         : OptionalInt.empty();
   }
 
-  /** The same for a set of an image; empty also when there is no such set. */
+  /**
+   * Chooses the successor in the set with this ID, or returns empty if there is no candidate or no
+   * such set.
+   */
   public static OptionalInt successor(MetadataImage image, int setId, int leaving) {
     ReplicaSetImage set = image.replicaSets().get(setId);
     return set == null ? OptionalInt.empty() : successor(set, leaving, node -> image.canLead(node));
   }
 
   /**
-   * Which of the nodes that can take it a set's entity goes to: the choice; without that one the
-   * leader there is, so that nothing moves which works; empty while neither can take it. The entity
-   * of a set that is gone may go to any of them: it ends there, and with it what waits for it.
+   * Returns the node that should host a set's entity. This is the chosen leader if it can host
+   * entities, and otherwise the current leader, so that a healthy set does not move. Returns empty
+   * while neither can. The entity of a deleted set may start on any node, where it stops and
+   * releases the messages that were waiting for it.
    *
-   * @param nodes those that can take an entity
+   * @param nodes the nodes that can host entities
    */
   public static OptionalInt place(MetadataImage image, int setId, Set<Integer> nodes) {
     OptionalInt chosen = choose(image, setId);
@@ -98,13 +106,13 @@ public final class LeaderPlacement {
   }
 
   /**
-   * The sets whose entity is in the wrong place: those that the rule puts on another node which can
-   * take them, and those that are gone. One that nobody may lead stays where it is.
+   * Returns the sets whose entity should move: deleted sets, and sets whose chosen leader is
+   * another node that can host entities. A set without an electable replica stays where it is.
    *
-   * @param placed sets whose entity is on a node, by node id; the nodes are those that can take one
-   * @param moving sets that are being moved already
-   * @param movesMax how many may move at a time, {@code moving} included
-   * @param mayReturn which sets may leave a leader that works for a better one, see {@link
+   * @param placed the sets hosted by each node that can host entities, by node ID
+   * @param moving the sets that are already being moved
+   * @param movesMax the maximum number of concurrent moves, including {@code moving}
+   * @param mayReturn tests whether a set may move away from a healthy leader; see {@link
    *     LeaderBalance}
    */
   public static Set<Integer> misplaced(

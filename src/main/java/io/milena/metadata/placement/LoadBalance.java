@@ -14,57 +14,68 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which replica set should be led by another of its replicas, as one node leads more of the load
- * than the others do: the planner behind {@link MetadataCommand.PlaceLeader}. It is asked to look
- * again and again, at equal intervals; what it decides is a fact once the metadata group has
- * accepted it, and {@link LeaderPlacement} does the rest.
+ * Plans leadership moves away from overloaded nodes, which are submitted as {@link
+ * MetadataCommand.PlaceLeader} commands. The planner is run at regular intervals. After the
+ * metadata quorum has accepted a move, {@link LeaderPlacement} carries it out.
  *
- * <p>The load of a set is the CPU its leader spends on clients, in microseconds a second; that of a
- * node is the sum of the sets it is to lead. Moving leaders moves no data: a set goes only where it
- * has a replica in sync. What makes it come to rest: a move lowers the load of the hottest node and
- * makes none as hot as it was; a set goes back only to where it makes nobody hotter than the node
- * that it leaves, or when all is even; and a set stays {@link #STAY_LOOKS} where it came to,
- * whoever moved it. One thread at a time.
+ * <p>The load of a replica set is the CPU time that its leader spends on clients, in microseconds
+ * per second. The load of a node is the sum over the sets that it is chosen to lead. No data is
+ * moved, because leadership goes only to in-sync replicas.
+ *
+ * <p>Three rules prevent oscillation. A move must lower the load of the busiest node without making
+ * another node as busy. A set returns to its preferred leader only if that node ends up no busier
+ * than the node that the set leaves, or if the load is even. After any leader change, a set stays
+ * for {@link #STAY_LOOKS} checks.
+ *
+ * <p>This class is not thread-safe.
  */
 public final class LoadBalance {
 
-  /** Looks in a row that must find the same node too hot, or the same set ready to go back. */
+  /**
+   * The number of consecutive checks that must find the same node overloaded, or the same set ready
+   * to return.
+   */
   static final int SUSTAINED_LOOKS = 3;
 
-  /** Looks that a set stays with a leader before it is moved again. */
+  /** The number of checks for which a set stays with a leader before it can move again. */
   static final int STAY_LOOKS = 30;
 
-  /** Load under which no node is too hot, in CPU microseconds a second: two percent of a core. */
+  /**
+   * The load below which a node is never overloaded, in CPU microseconds per second (2% of a core).
+   */
   public static final long FLOOR = 20_000;
 
-  /** A node is too hot above so much of the mean. */
+  /** A node is overloaded if its load exceeds this multiple of the mean. */
   private static final double HOT = 1.25;
 
-  /** Load is even as long as no node is above so much of the mean. */
+  /** The load is even if no node exceeds this multiple of the mean. */
   private static final double EVEN = 1.1;
 
-  /** What the hotter of the two nodes may have left after a move, of what the hottest had. */
+  /**
+   * After a move, the busier of the two nodes must have at most this fraction of the source's
+   * previous load.
+   */
   private static final double GAIN = 0.9;
 
   /**
-   * A set should have another placed leader.
+   * A planned change of a set's placed leader.
    *
-   * @param nodeId the leader to be, or {@link ReplicaSetImage#NO_LEADER} for the preferred one
-   * @param leaderEpoch of the set
-   * @param partitionEpoch of the set
-   * @param reason for people
+   * @param nodeId the new leader, or {@link ReplicaSetImage#NO_LEADER} for the preferred replica
+   * @param leaderEpoch the set's current leader epoch
+   * @param partitionEpoch the set's current partition epoch
+   * @param reason a human-readable explanation
    */
   public record Move(int setId, int nodeId, int leaderEpoch, int partitionEpoch, String reason) {
-    /** Asks the metadata group for it. */
+    /** Returns the command that requests this move. */
     public MetadataCommand.PlaceLeader command() {
       return new MetadataCommand.PlaceLeader(setId, nodeId, leaderEpoch, partitionEpoch);
     }
   }
 
-  /** What a set was like at a look: as long as it stays so it has not moved. */
+  /** The leader and placed leader of a set, and the check at which either last changed. */
   private record Seat(int leader, int placedLeader, int sinceLook) {}
 
-  /** A set that could be led by another node. */
+  /** A possible move of a set to another node. */
   private record Candidate(ReplicaSetImage set, int to, long load, long hotterAfter) {}
 
   private final boolean enabled;
@@ -75,20 +86,20 @@ public final class LoadBalance {
   private int hotLooks;
 
   /**
-   * Moves nothing at first: for all it knows every set has just come where it is.
+   * Creates a planner. It makes no load-based moves at first, because it must assume that every set
+   * has just moved.
    *
-   * @param enabled false to undo what has been placed
+   * @param enabled false to undo all existing placements
    */
   public LoadBalance(boolean enabled) {
     this.enabled = enabled;
   }
 
   /**
-   * Looks at the cluster.
+   * Runs one check.
    *
-   * @param loadBySet the load of each set, in CPU microseconds a second; none for a set that is not
-   *     in it
-   * @return what to do now
+   * @param loadBySet the load of each set in CPU microseconds per second; a missing set has no load
+   * @return the move to make now, if any
    */
   public Optional<Move> look(MetadataImage image, Map<Integer, Long> loadBySet) {
     look++;
@@ -97,7 +108,7 @@ public final class LoadBalance {
       return sets(image).stream()
           .filter(ReplicaSetImage::isPlaced)
           .findFirst()
-          .map(set -> back(set, "balancing by load is off"));
+          .map(set -> back(set, "load balancing is disabled"));
     }
     Map<Integer, Long> nodes = loadByNode(image, loadBySet);
     if (nodes.size() < 2) {
@@ -122,7 +133,10 @@ public final class LoadBalance {
     }
   }
 
-  /** The nodes that can lead, each with the load that is, or is about to be, led by it. */
+  /**
+   * Returns the load of each node that can lead, counting the sets that it leads or is about to
+   * lead.
+   */
   public static Map<Integer, Long> loadByNode(MetadataImage image, Map<Integer, Long> loadBySet) {
     Map<Integer, Long> nodes = new TreeMap<>();
     image
@@ -167,7 +181,7 @@ public final class LoadBalance {
             best.to() == set.replicas().getFirst() ? ReplicaSetImage.NO_LEADER : best.to(),
             set.leaderEpoch(),
             set.partitionEpoch(),
-            "node %d has a load of %s, %s in the mean: set %d with %s goes to node %d, which has %s"
+            "node %d has a load of %s cores and the mean is %s: moving replica set %d (load %s) to node %d (load %s)"
                 .formatted(
                     node,
                     cores(load),
@@ -179,8 +193,8 @@ public final class LoadBalance {
   }
 
   /**
-   * The move from a node that leaves the hotter of the two coolest, and of those that of the least
-   * load; null if none is worth it.
+   * Returns the move off a node that minimizes the higher load of the two nodes, preferring the
+   * lighter set in a tie. Returns null if no move gains enough.
    */
   private @Nullable Candidate best(
       MetadataImage image, Map<Integer, Long> loadBySet, Map<Integer, Long> nodes, int from) {
@@ -224,12 +238,13 @@ public final class LoadBalance {
         .map(set -> {
           readyLooks.clear();
           return back(
-              set, "the load does not need it on node %d any more".formatted(set.placedLeader()));
+              set, "the load no longer requires it on node %d".formatted(set.placedLeader()));
         });
   }
 
   /**
-   * Whether a placed set may go back: to a node that is not the hotter one then, or all is even.
+   * Returns whether a placed set may return to its preferred leader: either that node would be no
+   * busier than the current leader is now, or the load would be even.
    */
   private static boolean keepsBalance(
       ReplicaSetImage set, long load, Map<Integer, Long> nodes, double mean) {
@@ -254,11 +269,14 @@ public final class LoadBalance {
         ReplicaSetImage.NO_LEADER,
         set.leaderEpoch(),
         set.partitionEpoch(),
-        "set %d goes back to node %d, which is preferred: %s"
+        "moving replica set %d back to its preferred leader, node %d: %s"
             .formatted(set.id(), set.replicas().getFirst(), why));
   }
 
-  /** Whether a node leads a set, shall lead it, and has done so for long enough. */
+  /**
+   * Returns whether a node is both the current and the chosen leader of a set, and has led it for
+   * long enough.
+   */
   private boolean isSettled(MetadataImage image, ReplicaSetImage set, int node) {
     Seat seat = seats.get(set.id());
     return set.leader() == node
@@ -281,7 +299,7 @@ public final class LoadBalance {
     return loads.getOrDefault(id, 0L);
   }
 
-  /** Load for people: 1.00 is a whole core. */
+  /** Formats a load in cores, so that 1.00 is one full core. */
   private static String cores(long load) {
     return String.format(Locale.ROOT, "%.2f", load / 1e6);
   }

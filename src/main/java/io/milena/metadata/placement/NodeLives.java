@@ -7,19 +7,19 @@ import java.util.Map;
 import java.util.function.Predicate;
 
 /**
- * Since when each life of a node, from one start to the next, has gone on, as far as this process
- * has seen. Not safe for threads.
+ * Tracks when this process first saw each running incarnation of a node. This class is not
+ * thread-safe.
  */
 public final class NodeLives {
 
-  /** By node epoch. */
+  /** The time at which each node epoch was first seen. */
   private Map<Long, Long> sinceNanos = Map.of();
 
   /**
-   * Takes note of an image, and forgets the lives that have ended.
+   * Records the incarnations in an image, and forgets those that have ended.
    *
-   * @param goesOn whether a node counts as alive
-   * @param nowNanos any clock that does not go back, the same at each call
+   * @param goesOn tests whether a node counts as running
+   * @param nowNanos the time on a monotonic clock, which must be the same clock for every call
    */
   public void see(MetadataImage image, Predicate<NodeImage> goesOn, long nowNanos) {
     Map<Long, Long> now = new HashMap<>();
@@ -31,7 +31,10 @@ public final class NodeLives {
     sinceNanos = now;
   }
 
-  /** When this life was seen first, or {@code otherwise} where it was not. */
+  /**
+   * Returns when the node's current incarnation was first seen, or {@code otherwise} if it has not
+   * been seen.
+   */
   public long since(NodeImage node, long otherwise) {
     return sinceNanos.getOrDefault(node.nodeEpoch(), otherwise);
   }

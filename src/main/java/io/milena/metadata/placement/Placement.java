@@ -11,14 +11,16 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * Where automatic assignment puts partitions: preferred leaders rotate over the live nodes, which
- * alternate between racks; followers come from the racks a set has fewest of. Few distinct lists
- * arise, so that partitions share sets: at most {@link #SETS_PER_LEADER_MAX} for each leader and
- * replication factor. That there are several spreads the load of a dead leader over several nodes.
+ * Assigns replicas automatically. Preferred leaders rotate over the live nodes, alternating between
+ * racks, and followers come from the racks with the fewest replicas in the list.
+ *
+ * <p>At most {@link #SETS_PER_LEADER_MAX} distinct lists are produced for each leader and
+ * replication factor, so that partitions share replica sets. Having more than one list spreads the
+ * load of a failed leader over several nodes.
  */
 public final class Placement {
 
-  /** Distinct lists of followers for each preferred leader. */
+  /** The maximum number of distinct follower lists for each preferred leader. */
   public static final int SETS_PER_LEADER_MAX = 3;
 
   private final List<NodeImage> live;
@@ -33,29 +35,32 @@ public final class Placement {
             nodes.stream().filter(node -> node.fenced() || node.controlledShutdown()).toList());
   }
 
-  /** The same with one node less. */
+  /** Returns a placement that excludes the given node. */
   public Placement without(int nodeId) {
     return new Placement(
         Stream.concat(live.stream(), fenced.stream()).filter(node -> node.id() != nodeId).toList());
   }
 
-  /** How many nodes can lead. */
+  /** Returns the number of nodes that can lead. */
   public int liveCount() {
     return live.size();
   }
 
-  /** How many nodes can hold a replica: those fenced may come back, and are taken last. */
+  /**
+   * Returns the number of nodes that can host a replica. This includes fenced nodes, which may
+   * return and are chosen last.
+   */
   public int nodeCount() {
     return live.size() + fenced.size();
   }
 
   /**
-   * Where the rotation of a new topic begins. Where its partitions do not spread evenly over the
-   * live nodes, those that prefer one more go to the nodes that have the least load, as long as
-   * there is load to speak of.
+   * Returns the starting position of a new topic in the rotation. If its partitions do not divide
+   * evenly among the live nodes and the load is significant, the extra partitions go to the least
+   * loaded nodes.
    *
-   * @param place where it would begin otherwise, 0 or more
-   * @param load of each node
+   * @param place the non-negative default position
+   * @param load the load of each node
    */
   public int begin(int place, int partitions, Map<Integer, Long> load) {
     if (live.isEmpty() || load.values().stream().noneMatch(each -> each >= LoadBalance.FLOOR)) {
@@ -77,7 +82,7 @@ public final class Placement {
     return best;
   }
 
-  /** The place in the rotation that follows a preferred leader. */
+  /** Returns the position in the rotation after a preferred leader. */
   public int after(int preferredLeader) {
     for (int i = 0; i < live.size(); i++) {
       if (live.get(i).id() == preferredLeader) {
@@ -88,10 +93,10 @@ public final class Placement {
   }
 
   /**
-   * The replicas of the partition at a place in the rotation.
+   * Returns the replicas of the partition at a position in the rotation.
    *
-   * @param place 0 or more; consecutive partitions have consecutive ones
-   * @param replicationFactor from 1 to {@link #nodeCount()}, with a live node
+   * @param place the non-negative position; consecutive partitions use consecutive positions
+   * @param replicationFactor from 1 to {@link #nodeCount()}; at least one node must be live
    */
   public List<Integer> replicas(int place, int replicationFactor) {
     int leader = Math.floorMod(place, live.size());
@@ -102,11 +107,11 @@ public final class Placement {
   }
 
   /**
-   * The replicas that a partition has, and behind them more on live nodes, as a new one would get
-   * them: as many as it lacks, or as there are.
+   * Appends replicas on live nodes to a list, chosen as for a new partition, until it reaches the
+   * replication factor or no nodes are left.
    *
    * @param leader a live node
-   * @param partition index; consecutive ones get different followers
+   * @param partition the partition index; consecutive partitions get different followers
    */
   List<Integer> withMoreLive(
       List<Integer> replicas, int leader, int partition, int replicationFactor) {
@@ -114,10 +119,10 @@ public final class Placement {
   }
 
   /**
-   * The live nodes but one, in the order in which they follow it.
+   * Returns the live nodes other than the leader, in the order in which they become its followers.
    *
-   * @param leader its index
-   * @param list which of its lists
+   * @param leader the leader's index among the live nodes
+   * @param list selects one of the leader's follower lists
    */
   private List<NodeImage> followers(int leader, int list) {
     int lists = Math.clamp(live.size() - 1, 1, SETS_PER_LEADER_MAX);
@@ -130,7 +135,10 @@ public final class Placement {
     return followers;
   }
 
-  /** Adds candidates from the racks with fewest replicas, as long as one is missing. */
+  /**
+   * Appends candidates from the racks with the fewest replicas until the replication factor is
+   * reached.
+   */
   private List<Integer> extended(
       List<Integer> present, List<NodeImage> candidates, int replicationFactor) {
     List<Integer> replicas = new ArrayList<>(present);
@@ -149,7 +157,7 @@ public final class Placement {
     return replicas;
   }
 
-  /** The first of those whose rack has fewest replicas. */
+  /** Returns the first candidate whose rack has the fewest replicas. */
   private static NodeImage fromLeastUsedRack(
       List<NodeImage> candidates, Map<String, Integer> replicasByRack) {
     NodeImage best = candidates.getFirst();
@@ -162,7 +170,7 @@ public final class Placement {
     return best;
   }
 
-  /** Nodes by id, taking one of each rack in turn. */
+  /** Orders nodes by taking one from each rack in turn, by ID within a rack. */
   private static List<NodeImage> alternatingRacks(List<NodeImage> nodes) {
     Map<String, List<NodeImage>> byRack = new TreeMap<>();
     nodes.stream()
@@ -179,7 +187,7 @@ public final class Placement {
     return alternating;
   }
 
-  /** Nodes that name no rack stand in one together. */
+  /** Returns a node's rack. All nodes without a rack count as one rack. */
   private static String rack(NodeImage node) {
     return node.rack().orElse("");
   }

@@ -2,20 +2,22 @@ package io.milena.metadata.placement;
 
 import io.milena.metadata.image.ReplicaSetImage;
 
-/** Where a replica that has lost records, and is offline for that, gets them from. */
+/** The source from which a replica that is offline because it lost records can recover them. */
 public enum RepairSource {
-  /** From its leader: it may cut its log before what it has lost. */
+  /**
+   * The replica can fetch from the leader, so it may truncate its log to before the lost records.
+   */
   LEADER,
-  /** Nobody has more than it has: it goes on with that. */
+  /** No other replica has more data, so the replica continues with what it has. */
   NOBODY,
-  /** A replica that has everything is away, and will lead once it is back. */
+  /** A replica with all committed records is down, and will become the leader when it returns. */
   AWAITED;
 
   /**
-   * What the image says now.
+   * Determines the source from the current metadata.
    *
-   * @param set in which the replica is offline, so that nobody counts on it
-   * @param nodeId of the replica
+   * @param set a set in which the replica is marked offline, so that nothing relies on its records
+   * @param nodeId the node that hosts the replica
    */
   public static RepairSource of(ReplicaSetImage set, int nodeId) {
     if (set.leader() != ReplicaSetImage.NO_LEADER) {

@@ -10,22 +10,22 @@ import java.util.Objects;
 import java.util.OptionalInt;
 
 /**
- * Whether nodes have room for more partition replicas. Each takes heap of its node for as long as
- * it is there, used or not, and a node whose heap is full ends. What there is already is served,
- * whatever this says.
+ * Checks whether nodes have the heap capacity for more partition replicas. Every replica occupies
+ * heap even when it is idle, and a node that runs out of heap exits. The check applies only to new
+ * replicas; existing ones are always served.
  */
 public final class ReplicaRoom {
 
-  /** What a replica takes that has been written to; idle ones take 2,350. */
+  /** The heap used by a replica that has been written to. An idle replica uses 2,350 bytes. */
   static final long REPLICA_BYTES = 2_800;
 
-  /** What a node without partitions takes. */
+  /** The heap used by a node without partitions. */
   static final long NODE_BYTES = 16 << 20;
 
   private final Map<Integer, NodeImage> nodes;
   private final Map<Integer, Integer> counts = new HashMap<>();
 
-  /** The room that the partitions of an image leave. */
+  /** Counts the existing replicas in an image. */
   public ReplicaRoom(MetadataImage image) {
     nodes = image.nodes();
     image
@@ -36,7 +36,7 @@ public final class ReplicaRoom {
   }
 
   /**
-   * The first node that has no room for what it would get.
+   * Returns the first node that lacks the capacity for its new replicas, if any.
    *
    * @param lists the replicas of each new partition
    */
@@ -49,20 +49,23 @@ public final class ReplicaRoom {
         .findFirst();
   }
 
-  /** Partitions are made: they take room from those that follow. */
+  /** Reserves capacity for new partitions. */
   public void take(Collection<List<Integer>> lists) {
     lists.forEach(replicas -> count(replicas, 1));
   }
 
-  /** Why a node has no room for its part of new partitions, and what to do, for people. */
+  /**
+   * Returns an error message that explains why a node lacks the capacity for its new replicas, and
+   * how to fix it.
+   */
   public String describe(int node, Collection<List<Integer>> lists) {
     long more = of(node, lists);
     long heapMiB = 64;
-    // The JVM says that it has a thirtieth less than it was given.
+    // The JVM reports a maximum heap that is one thirtieth smaller than -Xmx.
     while (capacityOf((heapMiB << 20) / 30 * 29) < count(node) + more) {
       heapMiB *= 2;
     }
-    return "Node %d has no room for %d more: its heap holds %d partition replicas, and it has %d. Start it with a larger one, such as MILENA_HEAP=%dm (java -Xmx%dm), or delete topics."
+    return "Node %d has no capacity for %d more replica(s): its heap can hold %d partition replicas, and it already has %d. Restart it with a larger heap, such as MILENA_HEAP=%dm (java -Xmx%dm), or delete topics."
         .formatted(node, more, capacity(node), count(node), heapMiB, heapMiB);
   }
 
@@ -84,8 +87,8 @@ public final class ReplicaRoom {
   }
 
   /**
-   * How many replicas a heap of this size holds. A third stays free for work: so much the JVM keeps
-   * for what is new.
+   * Returns the number of replicas that a heap of this size can hold. A third of the heap is left
+   * free, which is the share that the JVM reserves for new objects.
    */
   public static long capacityOf(long heapBytes) {
     return Math.max(0, (heapBytes / 3 * 2 - NODE_BYTES) / REPLICA_BYTES);

@@ -7,8 +7,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Whether a replica set can go on for some seconds without one more replica in sync: most of its
- * replicas are, and at least {@code min.insync.replicas} of each of its topics. Of one image.
+ * Checks whether an ISR is large enough for its replica set to run for a few seconds without
+ * another member. It must contain a majority of the replicas, and satisfy {@code
+ * min.insync.replicas} for every topic in the set. An instance evaluates one image.
  */
 public final class SufficientInSync {
 
@@ -19,11 +20,11 @@ public final class SufficientInSync {
 
   public SufficientInSync(MetadataImage image) {
     this.image = image;
-    // What topics inherit is a fact in the image, see ClusterMinimum.
+    // No static configuration is needed, because the cluster default is stored in the image.
     this.minIsrBySet = MinimumBySet.of(image, Map.of(), Math::max);
   }
 
-  /** Whether a set could go on with these in sync. */
+  /** Returns whether the given ISR is sufficient for a set. */
   public boolean isMetBy(List<Integer> inSync, ReplicaSetImage set) {
     int assigned = set.replicas().size() - set.addingReplicas().size();
     int minIsr = set.minInSyncReplicas(minIsrBySet.getOrDefault(set.id(), 1));
@@ -31,8 +32,8 @@ public final class SufficientInSync {
   }
 
   /**
-   * Whether some set would lack a node that leaves, though another replica of it may be in sync
-   * soon: one that runs and is not in sync yet.
+   * Returns whether removing a node would leave some set with an insufficient ISR, while another
+   * live replica of that set may soon catch up.
    */
   public boolean isMissed(int leaving) {
     return image.replicaSets().values().stream()

@@ -1,5 +1,6 @@
 /**
- * Where replicas and leaders should be: automatic assignment, preferred leaders, balance by load.
+ * The placement of replicas and leaders: automatic assignment, preferred leaders and load
+ * balancing.
  */
 @NullMarked
 package io.milena.metadata.placement;

@@ -121,7 +121,7 @@ class DueTimeSchedulerTest {
     assertThat(done).isEmpty();
     assertThatThrownBy(() -> scheduler.scheduleOnce(SHORT, () -> {}, here))
         .isInstanceOf(IllegalStateException.class)
-        .hasMessageContaining("stopped its timers");
+        .hasMessageContaining("scheduler has been shut down");
   }
 
   @Test

@@ -33,8 +33,8 @@ class TroubleTest {
           assertThat(trouble.ranges()).isEqualTo("0-2,4");
           assertThat(trouble.reason())
               .isEqualTo(
-                  "advances with 2 of 3 replicas in sync; node 3 is fenced: stopped, cut off or"
-                      + " starting");
+                  "available with 2 of 3 replicas in sync; node 3 is fenced: stopped, unreachable"
+                      + " or starting");
         });
   }
 
@@ -57,9 +57,9 @@ class TroubleTest {
           assertThat(trouble.kind()).isEqualTo(Trouble.Kind.BELOW_MIN_IN_SYNC);
           assertThat(trouble.reason())
               .contains(
-                  "acks=all is refused",
-                  "in sync is only node 1, min.insync.replicas is 2",
-                  "node 2 is live and catches up",
+                  "acks=all requests are rejected",
+                  "only node 1 is in sync, and min.insync.replicas is 2",
+                  "node 2 is live and catching up",
                   "node 9 is not registered");
         });
   }
@@ -79,7 +79,7 @@ class TroubleTest {
   @Test
   void aLiveInSyncReplicaWillLead() {
     assertThat(reason(partition(0, -1, List.of(2, 3), List.of(2, 3))))
-        .contains("a leader is being chosen, and can be node 2");
+        .contains("a leader election is in progress, and can choose node 2");
   }
 
   @Test
@@ -98,10 +98,10 @@ class TroubleTest {
         .satisfiesExactly(
             first ->
                 assertThat(first.toList().toString())
-                    .contains("disk full", "the disk of node 1, which leads, is full"),
+                    .contains("disk full", "the disk of the leader, node 1, is full"),
             second ->
                 assertThat(second.toList().toString())
-                    .contains("advances with 2 of 3", "node 1 has a full disk"));
+                    .contains("available with 2 of 3", "node 1 has a full disk"));
   }
 
   @Test
@@ -112,13 +112,13 @@ class TroubleTest {
         .singleElement()
         .satisfies(trouble -> {
           assertThat(trouble.kind()).isEqualTo(Trouble.Kind.HELD_BACK);
-          assertThat(trouble.reason()).contains("node 2 is in sync and does not follow");
+          assertThat(trouble.reason()).contains("node 2 is in the ISR but is not fetching");
         });
     Hindrance full = new Hindrance(2, "t", 0, true, List.of());
     assertThat(Trouble.find(List.of(whole), NODES, MIN_IN_SYNC, List.of(full, waits)))
         .singleElement()
         .satisfies(trouble ->
-            assertThat(trouble.reason()).endsWith("nothing new: the disk of node 2 is full"));
+            assertThat(trouble.reason()).endsWith("no new records: the disk of node 2 is full"));
   }
 
   @Test

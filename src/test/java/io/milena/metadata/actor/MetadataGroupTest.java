@@ -171,7 +171,7 @@ class MetadataGroupTest {
             .toList();
 
     assertThatThrownBy(() -> node.submit(new MetadataCommand.CreateTopics(topics, false)))
-        .hasMessageContaining("too large for the metadata group");
+        .hasMessageContaining("too large for the metadata log");
 
     assertThat(node.create("large-0", 1).error()).isEqualTo(Errors.NONE);
   }
@@ -553,7 +553,7 @@ class MetadataGroupTest {
   private static void assertAsksAgain(CompletableFuture<?> reply) {
     assertThatThrownBy(() -> reply.get(20, TimeUnit.SECONDS))
         .hasCauseInstanceOf(TimeoutException.class)
-        .hasMessageContaining("begins anew");
+        .hasMessageContaining("is restarting");
   }
 
   /** A newer epoch is to be written down, and cannot be. */

@@ -314,7 +314,7 @@ class MetadataRecordCodecTest {
     assertThatThrownBy(() -> MetadataRecordCodec.decode(bytes))
         .isInstanceOf(UnreadableBytesException.class)
         .hasMessageContaining("version 8")
-        .hasMessageContaining("reads up to 7");
+        .hasMessageContaining("versions up to 7");
     byte[] image = MetadataRecordCodec.encodeImage(MetadataImage.EMPTY);
     image[0] = 9;
     assertThatThrownBy(() -> MetadataRecordCodec.decodeImage(image))

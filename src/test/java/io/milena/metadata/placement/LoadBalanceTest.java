@@ -71,8 +71,8 @@ class LoadBalanceTest {
     assertThat(move.nodeId()).isEqualTo(2);
     assertThat(move.reason())
         .isEqualTo(
-            "node 0 has a load of 0.30, 0.10 in the mean: set 1 with 0.10 goes to node 2, which has"
-                + " 0.00");
+            "node 0 has a load of 0.30 cores and the mean is 0.10: moving replica set 1 (load 0.10)"
+                + " to node 2 (load 0.00)");
     assertThat(look(200)).isEmpty();
   }
 
@@ -114,7 +114,8 @@ class LoadBalanceTest {
     assertThat(look(LoadBalance.STAY_LOOKS)).isEmpty();
     LoadBalance.Move back = look(LoadBalance.SUSTAINED_LOOKS).orElseThrow();
     assertThat(back.nodeId()).isEqualTo(ReplicaSetImage.NO_LEADER);
-    assertThat(back.reason()).startsWith("set 1 goes back to node 0, which is preferred");
+    assertThat(back.reason())
+        .startsWith("moving replica set 1 back to its preferred leader, node 0");
     group.submit(back.command());
     follow("b");
     assertThat(look(200)).isEmpty();

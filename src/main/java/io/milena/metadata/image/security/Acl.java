@@ -9,12 +9,13 @@ import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * One rule: a principal may, or may not, do something with some resources (KIP-11, KIP-290).
+ * An access control entry, which allows or denies a principal an operation on matching resources
+ * (KIP-11, KIP-290).
  *
- * @param name of a resource, or what the names begin with; literal {@code *} is all of the type
+ * @param name the resource name or prefix; the literal {@code *} matches every resource of the type
  * @param pattern LITERAL or PREFIXED
- * @param principal such as {@code User:ana}; {@code User:*} is everybody
- * @param host IP address of the client, or {@code *}
+ * @param principal a principal such as {@code User:ana}; {@code User:*} matches every user
+ * @param host the client's IP address or network, or {@code *}
  */
 public record Acl(
     ResourceType type,
@@ -38,7 +39,7 @@ public record Acl(
         entry.permissionType());
   }
 
-  /** The same in Kafka's words. */
+  /** Converts this ACL to Kafka's representation. */
   public AclBinding toBinding() {
     return new AclBinding(
         new ResourcePattern(type, name, pattern),

@@ -4,15 +4,16 @@ import java.util.List;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 
 /**
- * A delegation token (KIP-48). Its secret is not here: that is an HMAC of the id with {@code
- * delegation.token.secret.key}, which every node has in its configuration.
+ * A delegation token (KIP-48). Its secret is not stored. The secret is an HMAC of the ID, keyed
+ * with {@code delegation.token.secret.key}, which every node has in its configuration.
  *
- * @param owner who its bearer is taken for
- * @param requester who asked for it, the owner unless somebody did so for them (KIP-373)
- * @param renewers who may renew it, besides the owner
- * @param issuedMs time of its creation, as all times since 1970
- * @param expiresMs until when it is good, unless it is renewed
- * @param maxMs until when it can be renewed
+ * @param owner the principal as which the token's bearer is authenticated
+ * @param requester the principal that requested the token, which is the owner unless the token was
+ *     created on the owner's behalf (KIP-373)
+ * @param renewers the principals other than the owner that may renew the token
+ * @param issuedMs the creation time; all times are in milliseconds since the epoch
+ * @param expiresMs the time at which the token expires unless it is renewed
+ * @param maxMs the time beyond which the token cannot be renewed
  */
 public record DelegationToken(
     String id,
@@ -26,7 +27,7 @@ public record DelegationToken(
     renewers = List.copyOf(renewers);
   }
 
-  /** The same token, good until another time. */
+  /** Returns a copy with a different expiry time. */
   public DelegationToken expiringAt(long newExpiresMs) {
     return new DelegationToken(id, owner, requester, renewers, issuedMs, newExpiresMs, maxMs);
   }

@@ -2,21 +2,21 @@ package io.milena.metadata.image.security;
 
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 
-/** Principals in writing: {@code User:ana}. */
+/** Utilities for principals and their string form, such as {@code User:ana}. */
 public final class Principals {
 
   private Principals() {}
 
   /**
-   * The reverse of the principal's own text.
+   * Parses the string form of a principal.
    *
-   * @throws IllegalArgumentException if there is no colon
+   * @throws IllegalArgumentException if the text has no colon
    */
   public static KafkaPrincipal parse(String text) {
     int colon = text.indexOf(':');
     if (colon < 0) {
       throw new IllegalArgumentException(
-          "'" + text + "' is no principal: write it as User:NAME, such as User:ana");
+          "'" + text + "' is not a valid principal: use the form User:NAME, such as User:ana");
     }
     return new KafkaPrincipal(text.substring(0, colon), text.substring(colon + 1));
   }

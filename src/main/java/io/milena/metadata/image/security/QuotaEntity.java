@@ -4,10 +4,10 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Whom a quota is for (KIP-546): a user, a client id, both, or an IP address.
+ * The entity to which a quota applies (KIP-546): a user, a client ID, both, or an IP address.
  *
- * @param names by {@code user}, {@code client-id} or {@code ip}; empty for the default of all that
- *     have no quota of their own
+ * @param names the entity names by type ({@code user}, {@code client-id} or {@code ip}); an empty
+ *     value denotes the default entity of that type
  */
 public record QuotaEntity(Map<String, Optional<String>> names) {
   public QuotaEntity {

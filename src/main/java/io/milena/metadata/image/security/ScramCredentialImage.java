@@ -4,16 +4,15 @@ import java.util.Arrays;
 import org.apache.kafka.common.security.scram.ScramCredential;
 
 /**
- * By what a user's password is recognised with one SCRAM mechanism (RFC 5802): the password itself
- * is nowhere.
+ * A user's credential for one SCRAM mechanism (RFC 5802). The password itself is not stored.
  *
- * @param iterations of the hash, 4096 to 16384
+ * @param iterations the hash iteration count, from 4096 to 16384
  */
-@SuppressWarnings("ArrayRecordComponent") // never changed, and compared by content
+@SuppressWarnings("ArrayRecordComponent") // The arrays are immutable and compared by content.
 public record ScramCredentialImage(
     byte[] salt, byte[] storedKey, byte[] serverKey, int iterations) {
 
-  /** For Kafka's SCRAM server. */
+  /** Converts this credential for use by Kafka's SCRAM server. */
   public ScramCredential toKafka() {
     return new ScramCredential(salt, storedKey, serverKey, iterations);
   }
@@ -32,7 +31,7 @@ public record ScramCredentialImage(
     return Arrays.hashCode(salt);
   }
 
-  /** Without the keys, as it may end in a log. */
+  /** Omits the keys, because the result may be logged. */
   @Override
   public String toString() {
     return "ScramCredentialImage[iterations=" + iterations + "]";

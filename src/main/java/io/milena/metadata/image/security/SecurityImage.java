@@ -13,13 +13,13 @@ import org.pcollections.PMap;
 import org.pcollections.PSet;
 
 /**
- * Who may do what and how much. Immutable: a part that did not change is the same object in the
- * next image.
+ * The security metadata of the cluster. It is immutable, and an unchanged component is the same
+ * object in the next image.
  *
- * @param acls every rule
- * @param scramCredentials by user, then by mechanism; a user without any is not here
- * @param quotas values by entity, then by the quota's name
- * @param delegationTokens by id, those that have expired and were not yet removed too
+ * @param acls all ACLs
+ * @param scramCredentials the credentials by user and mechanism; users without any have no entry
+ * @param quotas the quota values by entity and quota name
+ * @param delegationTokens the tokens by ID, including expired ones that have not yet been removed
  */
 public record SecurityImage(
     PSet<Acl> acls,
@@ -27,18 +27,18 @@ public record SecurityImage(
     PMap<QuotaEntity, PMap<String, Double>> quotas,
     PMap<String, DelegationToken> delegationTokens) {
 
-  /** No rule, user, quota or token. */
+  /** The image without any ACLs, credentials, quotas or tokens. */
   public static final SecurityImage EMPTY =
       new SecurityImage(
           HashTreePSet.empty(), HashTreePMap.empty(), HashTreePMap.empty(), HashTreePMap.empty());
 
-  /** A user's credential for a mechanism, or null. */
+  /** Returns a user's credential for a mechanism, or null. */
   public @Nullable ScramCredentialImage scramCredential(String user, ScramMechanism mechanism) {
     PMap<ScramMechanism, ScramCredentialImage> credentials = scramCredentials.get(user);
     return credentials == null ? null : credentials.get(mechanism);
   }
 
-  /** With one record applied. */
+  /** Returns the image with one record applied. */
   public SecurityImage with(SecurityRecord record) {
     return switch (record) {
       case SecurityRecord.AclAdded(Acl acl) -> withAcls(acls.plus(acl));
@@ -62,7 +62,7 @@ public record SecurityImage(
     };
   }
 
-  /** Records that build this image from an empty one, in an order that depends on it alone. */
+  /** Returns the records that rebuild this image from an empty one, in a deterministic order. */
   public List<SecurityRecord> toRecords() {
     List<SecurityRecord> records = new ArrayList<>();
     acls.stream()
@@ -88,7 +88,9 @@ public record SecurityImage(
     return records;
   }
 
-  /** With another value, or without one; a key that has none left goes too. */
+  /**
+   * Sets a nested value, or removes it if it is null. An outer key without values is removed too.
+   */
   private static <K, N, V> PMap<K, PMap<N, V>> changed(
       PMap<K, PMap<N, V>> all, K key, N name, @Nullable V value) {
     PMap<N, V> before = all.getOrDefault(key, HashTreePMap.empty());

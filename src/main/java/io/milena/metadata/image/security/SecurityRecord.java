@@ -3,32 +3,34 @@ package io.milena.metadata.image.security;
 import java.util.OptionalDouble;
 import org.apache.kafka.clients.admin.ScramMechanism;
 
-/** A fact about who may do what and how much, complete in itself. */
+/** A self-contained change to the security metadata. */
 public sealed interface SecurityRecord {
 
-  /** A rule holds from now on. */
+  /** Adds an ACL. */
   record AclAdded(Acl acl) implements SecurityRecord {}
 
-  /** A rule holds no longer. */
+  /** Removes an ACL. */
   record AclRemoved(Acl acl) implements SecurityRecord {}
 
-  /** A user has a password, or another one. */
+  /** Adds or replaces a user's credential for a mechanism. */
   record ScramCredentialSet(String user, ScramMechanism mechanism, ScramCredentialImage credential)
       implements SecurityRecord {}
 
-  /** A user can log in with a mechanism no longer. */
+  /** Removes a user's credential for a mechanism. */
   record ScramCredentialRemoved(String user, ScramMechanism mechanism) implements SecurityRecord {}
 
   /**
-   * @param quota such as {@code producer_byte_rate}
-   * @param value empty when there is no such quota any more
+   * Sets or removes a quota.
+   *
+   * @param quota the quota name, such as {@code producer_byte_rate}
+   * @param value the new value, or empty to remove the quota
    */
   record QuotaChanged(QuotaEntity entity, String quota, OptionalDouble value)
       implements SecurityRecord {}
 
-  /** A token is new or was renewed: all of it. */
+  /** Stores the complete state of a new or renewed token. */
   record DelegationTokenSet(DelegationToken token) implements SecurityRecord {}
 
-  /** A token is good no longer. */
+  /** Removes a token. */
   record DelegationTokenRemoved(String id) implements SecurityRecord {}
 }

@@ -16,8 +16,8 @@ import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 
 /**
- * The bytes of {@link SecurityRecord}: its type (u8), then the fields in their order. Enumerations
- * are written as Kafka's protocol numbers them, a quota as the bits of the double.
+ * Serializes a {@link SecurityRecord} as its type (u8) followed by its fields in order. Enums use
+ * their Kafka protocol codes, and a quota value is written as the bits of the double.
  */
 public final class SecurityRecordCodec {
 
@@ -86,9 +86,9 @@ public final class SecurityRecordCodec {
   }
 
   /**
-   * The reverse of {@link #write}.
+   * Deserializes the output of {@link #write}.
    *
-   * @throws UnreadableBytesException if the type is unknown
+   * @throws UnreadableBytesException if the record type is unknown
    */
   public static SecurityRecord read(BytesReader in) {
     int type = in.u8();

@@ -1,6 +1,6 @@
 /**
- * The facts about who may do what and how much: ACLs, SCRAM credentials, client quotas and
- * delegation tokens, and their bytes.
+ * The security metadata and its serialization: ACLs, SCRAM credentials, client quotas and
+ * delegation tokens.
  */
 @NullMarked
 package io.milena.metadata.image.security;
