@@ -12,6 +12,7 @@ import com.squareup.wire.schema.internal.parser.OneOfElement;
 import com.squareup.wire.schema.internal.parser.ProtoFileElement;
 import com.squareup.wire.schema.internal.parser.ProtoParser;
 import com.squareup.wire.schema.internal.parser.TypeElement;
+import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HashSet;
@@ -21,6 +22,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -45,6 +47,13 @@ public record ProtobufSchema(
   private static final int FULL_NAME_MAX = 500;
 
   private static final int TYPES_MAX = 20_000;
+
+  /** Matches an octal integer as group 1, and skips tokens that may contain the same digits. */
+  private static final Pattern OCTAL_OR_OTHER_TOKEN =
+      Pattern.compile(
+          "(0[0-7]{1,24})(?![\\w.])|[\\d.]++[eE][+-]\\d++|[\\w.]++|//[^\\n]*+|/\\*.*?(?:\\*/|\\z)"
+              + "|\"(?:[^\"\\\\]++|\\\\.)*+\"?|'(?:[^'\\\\]++|\\\\.)*+'?",
+          Pattern.DOTALL);
 
   static ProtobufSchema parse(String text, List<Referred> referred, boolean isNew)
       throws InvalidSchemaException {
@@ -99,9 +108,18 @@ public record ProtobufSchema(
     return ProtobufDescriptorReader.text(descriptor, declared);
   }
 
+  /** Rewrites octal integers in decimal, because the parser reads 020 as 20 and protoc as 16. */
+  private static String withoutOctals(String text) {
+    return OCTAL_OR_OTHER_TOKEN
+        .matcher(text)
+        .replaceAll(
+            token -> token.group(1) == null ? "$0" : new BigInteger(token.group(1), 8).toString());
+  }
+
   static ProtoFileElement read(String text) throws InvalidSchemaException {
     try {
-      ProtoFileElement file = ProtoParser.Companion.parse(Location.get("schema.proto"), text);
+      ProtoFileElement file =
+          ProtoParser.Companion.parse(Location.get("schema.proto"), withoutOctals(text));
       if (prefix(file).length() > FULL_NAME_MAX
           || file.getServices().stream()
               .anyMatch(each -> each.getName().length() > FULL_NAME_MAX)) {

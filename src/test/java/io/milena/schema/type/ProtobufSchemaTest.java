@@ -30,6 +30,9 @@ class ProtobufSchemaTest {
           message A { int32 a = 1; }                | message A { int64 a = 1; }                     | reads
           message A { int32 a = 1; }                | message A { bool a = 1; }                      | reads
           message A { int32 a = 1; }                | message A { sint32 a = 1; }                    | fails
+          message A { int32 a = 16; }               | message A { /* it's */ string a = 020; }       | fails
+          message A { int32 a = 20; }               | message A { string a = 020; }                  | reads
+          message A { } message B010 { }            | message A { } message B8 { }                   | fails
           message A { string a = 1; }               | message A { bytes a = 1; }                     | reads
           message A { string a = 1; }               | message A { int32 a = 1; }                     | fails
           message A { string a = 1; }               | message A { repeated string a = 1; }           | reads
