@@ -58,6 +58,12 @@ record Sources(Config merged, Map<String, String> kafka) {
       kafka.putAll(kafkaSettings(source.resolveWith(merged)));
     }
     if (options.configFiles().stream().anyMatch(PropertiesFile::isOne)) {
+      if (!kafka.containsKey("listeners") && !kafka.getOrDefault("host.name", "").isBlank()) {
+        throw StartupException.wrongConfiguration(
+            ("host.name is not supported, so the node would listen on all interfaces: set"
+                    + " listeners=PLAINTEXT://%s:%s instead")
+                .formatted(kafka.get("host.name"), kafka.getOrDefault("port", "9092")));
+      }
       kafka.putIfAbsent("listeners", KAFKAS_LISTENERS);
     }
     List<String> others = ControllerQuorum.names(kafka);

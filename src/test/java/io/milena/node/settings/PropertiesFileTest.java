@@ -32,6 +32,15 @@ class PropertiesFileTest {
   }
 
   @Test
+  void anOldBindAddressIsNotWidenedToAllInterfaces() throws IOException {
+    Path file = write("server.properties", "host.name=10.0.0.5\nport=9093\n");
+    assertThatThrownBy(() -> Sources.of(options("--config", file), Map.of()))
+        .hasMessageContaining("listeners=PLAINTEXT://10.0.0.5:9093");
+    StartOptions replaced = options("--config", file, "-o", "listeners=PLAINTEXT://10.0.0.5:1");
+    assertThat(Sources.of(replaced, Map.of()).kafka()).containsKey("listeners");
+  }
+
+  @Test
   void itIsReadAsKafkaReadsIt() throws IOException {
     Path secrets = write("secrets.properties", "rack=r7\n");
     Path file =
