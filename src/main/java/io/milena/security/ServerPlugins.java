@@ -12,7 +12,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
-import java.util.ServiceConfigurationError;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -132,7 +131,8 @@ public final class ServerPlugins implements AutoCloseable {
   /**
    * Runs plugin code with the plugins' context class loader, which libraries use to find services.
    *
-   * @throws KafkaException for any failure of the code, including a missing dependency
+   * @throws KafkaException for any failure of the code, including a missing dependency or a stack
+   *     overflow, which a client can cause in a plugin that matches names against a pattern
    */
   public <T> T call(Callable<T> code) {
     Thread thread = Thread.currentThread();
@@ -140,9 +140,9 @@ public final class ServerPlugins implements AutoCloseable {
     thread.setContextClassLoader(loader());
     try {
       return code.call();
-    } catch (KafkaException failure) {
+    } catch (KafkaException | OutOfMemoryError failure) {
       throw failure;
-    } catch (Exception | LinkageError | AssertionError | ServiceConfigurationError failure) {
+    } catch (Exception | Error failure) {
       throw new KafkaException(failure.toString(), failure);
     } finally {
       thread.setContextClassLoader(previous);

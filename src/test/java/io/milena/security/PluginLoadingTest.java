@@ -1,6 +1,7 @@
 package io.milena.security;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -8,11 +9,12 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.jar.JarEntry;
 import java.util.jar.JarOutputStream;
+import org.apache.kafka.common.KafkaException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Checks that the class path of a container reaches the class loader of the server plugins. */
-class PluginClassPathTest {
+/** Checks where server plugins are found, and that their failures are contained. */
+class PluginLoadingTest {
 
   @TempDir Path directory;
 
@@ -21,6 +23,15 @@ class PluginClassPathTest {
     Files.createDirectories(jar.getParent());
     try (JarOutputStream out = new JarOutputStream(Files.newOutputStream(jar))) {
       out.putNextEntry(new JarEntry(resource));
+    }
+  }
+
+  @Test
+  void aStackOverflowInAPluginFailsOnlyTheCall() {
+    try (ServerPlugins plugins = ServerPlugins.on(directory.toString(), "")) {
+      assertThatThrownBy(() -> plugins.call(() -> "ab".repeat(500_000).matches("(a|b)*")))
+          .isInstanceOf(KafkaException.class)
+          .hasCauseInstanceOf(StackOverflowError.class);
     }
   }
 
