@@ -90,6 +90,17 @@ public class StartRefusalsTest {
   }
 
   @Test
+  void settingThatMisspellsTheSeparatorInAListenerNameIsRejected() {
+    Map<String, String> settings =
+        Map.of(
+            "listeners", "PLAINTEXT://127.0.0.1:0,MY_EXT://127.0.0.1:0",
+            "listener.security.protocol.map", "PLAINTEXT:PLAINTEXT,MY_EXT:PLAINTEXT",
+            "listener.name.my.ext.ssl.client.auth", "required");
+    assertThatThrownBy(() -> start(settings).stop())
+        .hasMessageContaining("Rename it to listener.name.my_ext.ssl.client.auth");
+  }
+
+  @Test
   void aDirectoryOfAnotherNodeIsRefused() {
     start(Map.of("node.id", "3")).stop();
     assertThatThrownBy(() -> start(Map.of("node.id", "7")).stop())

@@ -161,8 +161,8 @@ public record Trouble(
       case NO_LEADER -> whyNoLeader(partition, nodes.states());
       case DISK_FULL ->
           ("writes fail, but reads continue: the disk of the leader, node %d, is full. Free some"
-               + " space or shorten retention, and writes resume automatically. If the disk has"
-               + " space, the node has run out of file descriptors or memory: check its log")
+                  + " space or shorten retention, and writes resume automatically. If the disk has"
+                  + " space, the node has run out of file descriptors or memory: check its log")
               .formatted(partition.leader());
       case HELD_BACK ->
           "acks=all requests are stalled, and consumers see no new records: "
@@ -191,8 +191,8 @@ public record Trouble(
     complete.addAll(partition.eligible());
     if (complete.isEmpty()) {
       return "reads and writes fail: no replica is known to have all records. Set the topic's"
-                 + " unclean.leader.election.enable=true to elect another replica and lose the"
-                 + " records it lacks";
+          + " unclean.leader.election.enable=true to elect another replica and lose the"
+          + " records it lacks";
     }
     List<Integer> live =
         complete.stream().filter(node -> state(nodes, node) == NodeState.LIVE).toList();

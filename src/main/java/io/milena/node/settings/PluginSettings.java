@@ -58,6 +58,7 @@ public final class PluginSettings {
     config
         .kafka()
         .forEach((name, value) -> {
+          listeners.forEach(listener -> checkSeparators(name, listener));
           Optional<ListenerSetting> prefixed = ListenerSetting.parse(name);
           if (prefixed.isPresent() && !applies(name, prefixed.get(), listeners)) {
             return;
@@ -69,6 +70,20 @@ public final class PluginSettings {
             var _ = config.plugins().load(name, value, type);
           }
         });
+  }
+
+  /**
+   * Rejects a setting that was meant for a listener such as MY_EXT but spells it {@code my.ext}. An
+   * environment variable with a single underscore produces this spelling.
+   */
+  private static void checkSeparators(String name, String listener) {
+    String expected = "listener.name." + listener.toLowerCase(Locale.ROOT) + ".";
+    if (!name.toLowerCase(Locale.ROOT).startsWith(expected)
+        && name.startsWith(expected.replaceAll("[-_]", "."))) {
+      throw new ConfigException(
+          "Setting %s does not apply to listener %s. Rename it to %s. In an environment variable, write _ as __ and - as ___"
+              .formatted(name, listener, expected + name.substring(expected.length())));
+    }
   }
 
   private static boolean applies(String name, ListenerSetting setting, Set<String> listeners) {
