@@ -70,7 +70,7 @@ class KillDuringCompactionIT {
         BrokenPromise.assertNone(
             "life %d, seed %d".formatted(life, seed), differences(model, read(node)));
       }
-      assertThat(node.output()).doesNotContain("offline").doesNotContain("set aside");
+      assertThat(node.output()).doesNotContain("offline").doesNotContain("Failed to compact");
     }
   }
 

@@ -6,17 +6,20 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * Tells the lives of a machine apart. A process that is killed leaves what it wrote in the page
- * cache, from where it gets to the disk; a machine that stops does not.
+ * Identifies the current boot of the machine, which distinguishes a process crash from a machine
+ * crash. The writes of a killed process remain in the page cache and still reach the disk, whereas
+ * a machine crash loses them.
  */
 final class BootId {
 
-  /** Random for each start of a Linux kernel; the same in all of its containers. */
+  /**
+   * A random ID that the Linux kernel generates at each boot. All containers on a host share it.
+   */
   private static final Path LINUX = Path.of("/proc/sys/kernel/random/boot_id");
 
   private BootId() {}
 
-  /** This life of the machine; empty where there is no way to know. */
+  /** Returns the ID of the current boot, or empty if the platform does not provide one. */
   static Optional<String> current() {
     try {
       String id = Files.readString(LINUX).trim();

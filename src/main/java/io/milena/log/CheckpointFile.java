@@ -15,20 +15,22 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 
 /**
- * Kafka's checkpoint files: text, replaced as a whole.
+ * Reads and writes checkpoint files in Kafka's text format. Each write replaces the whole file.
  *
  * <pre>
- *   0                       version
- *   2                       number of entries
- *   topic-a 0 4711          topic, partition, offset      (offset checkpoints)
- *   3 1200                  leader epoch, start offset    (leader-epoch-checkpoint)
+ * 0                       version
+ * 2                       number of entries
+ * topic-a 0 4711          topic, partition, offset      (offset checkpoints)
+ * 3 1200                  leader epoch, start offset    (leader-epoch-checkpoint)
  * </pre>
  */
 public final class CheckpointFile {
 
   private static final String VERSION = "0";
 
-  /** The file is there and holds something else; the message names it and the first bad line. */
+  /**
+   * Thrown if a checkpoint file is malformed. The message names the file and the first bad line.
+   */
   static final class MalformedException extends IOException {
     private static final long serialVersionUID = 1;
 
@@ -41,7 +43,7 @@ public final class CheckpointFile {
 
   public static Map<TopicPartition, Long> readOffsets(Path file) throws IOException {
     Map<TopicPartition, Long> offsets = new LinkedHashMap<>();
-    Map<String, String> topics = new HashMap<>(); // Each name once: there may be many partitions.
+    Map<String, String> topics = new HashMap<>(); // Deduplicates topic names to save memory.
     for (String line : readEntries(file)) {
       String[] parts = line.split(" ", -1);
       if (parts.length != 3) {

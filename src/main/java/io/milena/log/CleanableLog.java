@@ -18,17 +18,20 @@ import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
 /**
- * A compacted log at one moment: whether compacting it is due, and how to. Taken on the log's
- * owner, compacted on any other thread; only one at a time may be compacted for a log.
+ * A snapshot of a compacted log that determines whether compaction is due and runs it. The snapshot
+ * is taken on the log's owner thread, and compaction may run on any other thread. Only one
+ * compaction may run per log at a time.
  */
 public final class CleanableLog {
 
-  /** Preset of {@code log.cleaner.dedupe.buffer.size}; Kafka's is 128 MB. */
+  /** The default of {@code log.cleaner.dedupe.buffer.size}. Kafka's default is 128 MB. */
   public static final long DEDUPE_BUFFER_BYTES_DEFAULT = LogCompactor.DEDUPE_BUFFER_BYTES_DEFAULT;
 
   private final PartitionLog log;
 
-  /** Of the log when it was looked at: it may have been moved to another disk since. */
+  /**
+   * The log's directory at the time of the snapshot. The log may have moved to another disk since.
+   */
   private final Path directory;
 
   private final int truncations;
@@ -53,35 +56,36 @@ public final class CleanableLog {
     this.producers = producers;
   }
 
-  /** Runs something on the owner of the log, the only thread that may change it, and waits. */
+  /** Runs changes on the log's owner thread, which is the only thread that may modify the log. */
   @FunctionalInterface
   public interface Owner {
 
     /**
-     * Runs it.
+     * Runs a change and waits for it to complete.
      *
-     * @throws IOException when the log is not there any more, or the change failed
+     * @throws IOException if the log no longer exists or the change failed
      */
     void run(Consumer<PartitionLog> change) throws IOException, InterruptedException;
   }
 
   /**
-   * How a compaction ended.
+   * The result of a compaction.
    *
-   * @param cleanedToOffset exclusive: up to here every key has been looked at
-   * @param completed false when it was stopped, or the log changed under it: nothing was lost
-   * @param bytesRead of the segments that were rewritten
-   * @param bytesWritten to the new segments
+   * @param cleanedToOffset the exclusive end of the range whose keys have been deduplicated
+   * @param completed false if the compaction was stopped or the log changed concurrently; no data
+   *     is lost in either case
+   * @param bytesRead the bytes read from the rewritten segments
+   * @param bytesWritten the bytes written to the new segments
    */
   public record Result(
       long cleanedToOffset, boolean completed, long bytesRead, long bytesWritten) {}
 
   /**
-   * Looks at a log, and first rolls its active segment if that has become too old to wait for. On
-   * the log's owner only.
+   * Takes a snapshot of a log, after rolling its active segment if that exceeds the maximum
+   * compaction lag. Must be called on the log's owner thread.
    *
-   * @param lastStableOffset exclusive bound of what may be compacted
-   * @param highWatermark the high watermark at the same moment
+   * @param lastStableOffset the exclusive upper bound of what may be compacted
+   * @param highWatermark the high watermark, read at the same time
    */
   public static CleanableLog survey(
       PartitionLog log, long lastStableOffset, long highWatermark, long nowMs) {
@@ -100,7 +104,10 @@ public final class CleanableLog {
         log, highWatermark, candidate, candidate.isDue() ? log.lastBatches() : Map.of());
   }
 
-  /** The one to compact next: the most overdue, else the dirtiest; empty when none is due. */
+  /**
+   * Returns the log to compact next: the most overdue, or else the dirtiest. Returns empty if none
+   * is due.
+   */
   public static Optional<CleanableLog> mostUrgent(List<CleanableLog> logs) {
     return logs.stream()
         .filter(CleanableLog::isDue)
@@ -109,7 +116,7 @@ public final class CleanableLog {
                 .thenComparingDouble(log -> log.candidate.dirtyRatio()));
   }
 
-  /** Whether there is enough to compact, by size or by age. */
+  /** Returns whether compaction is due, based on the dirty ratio or the compaction lag. */
   public boolean isDue() {
     return compactable && candidate.isDue();
   }
@@ -117,9 +124,9 @@ public final class CleanableLog {
   /**
    * Compacts the log.
    *
-   * @param dedupeBufferBytes bound of the memory for keys
-   * @param nowMs wall-clock time
-   * @throws IOException when a segment cannot be read or written; the log is whole and goes on
+   * @param dedupeBufferBytes the memory limit of the offset map
+   * @param nowMs the wall-clock time
+   * @throws IOException if a segment cannot be read or written; the log remains intact and usable
    */
   public Result compact(long dedupeBufferBytes, CompactionPace pace, long nowMs, Owner owner)
       throws IOException, InterruptedException {
@@ -180,7 +187,10 @@ public final class CleanableLog {
     return changed[0];
   }
 
-  /** A log that was truncated and has grown again can have other records in equal segments. */
+  /**
+   * Also compares truncation counts, because a log that was truncated and has grown again can hold
+   * different records in segments with the same offsets.
+   */
   private boolean isSameLog() {
     return log.directory().equals(directory)
         && log.truncations() == truncations
@@ -188,9 +198,9 @@ public final class CleanableLog {
   }
 
   /**
-   * Whether retention, truncation or a move has changed the part of the log that a failed
-   * compaction was reading, so that the failure says nothing about the log. On the log's owner
-   * only.
+   * Returns whether retention, truncation or a move has changed the part of the log that a failed
+   * compaction was reading. If so, the failure does not indicate a problem with the log. Must be
+   * called on the log's owner thread.
    */
   public boolean isOutdated() {
     if (!isSameLog()) {

@@ -21,12 +21,12 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.jspecify.annotations.Nullable;
 
-/** Writes batches to the end of a log, and begins a new segment when it is time. */
+/** Appends batches to a log and rolls the active segment when required. */
 final class LogAppender {
 
   /**
-   * How often an append makes sure that its file is still in the directory. So much may be
-   * acknowledged and be lost, where nothing is flushed, after somebody has removed it.
+   * How often an append verifies that the active segment file still exists. If the file is deleted
+   * externally and nothing is flushed, writes can be acknowledged and lost for this long.
    */
   static final long CHECK_INTERVAL_MS = 1_000;
 
@@ -34,13 +34,15 @@ final class LogAppender {
   private BatchValidator validator;
   private long rollJitterMs;
 
-  /** A write has failed, and what it left behind the end may still be there. */
+  /** Whether a failed write may have left bytes after the end of the active segment. */
   private boolean partialWrite;
 
   private long checkedMs;
 
   /**
-   * @param random any number, from which the jitter of {@code segment.jitter.ms} is made
+   * Creates an appender.
+   *
+   * @param random the seed for the jitter of {@code segment.jitter.ms}
    */
   LogAppender(LogState log, long random) {
     this.log = log;
@@ -54,14 +56,14 @@ final class LogAppender {
         : new Random(seed).nextLong(Math.min(config.segmentJitterMs(), config.segmentMs()));
   }
 
-  /** The log's settings have changed. */
+  /** Applies a change of the log's configuration. */
   void onConfig() {
     validator = new BatchValidator(log.config);
     rollJitterMs =
         Math.min(rollJitterMs, Math.min(log.config.segmentJitterMs(), log.config.rollMs()));
   }
 
-  /** {@link PartitionLog#appendAsLeader}. */
+  /** See {@link PartitionLog#appendAsLeader}. */
   AppendOutcome appendAsLeader(
       MemoryRecords records, int leaderEpoch, AppendOrigin origin, long nowMs) {
     return switch (validator.validate(records, origin, nowMs)) {
@@ -77,9 +79,9 @@ final class LogAppender {
     if (end - start > log.config.segmentBytes()) {
       return new AppendOutcome.Rejected(
           Errors.RECORD_LIST_TOO_LARGE,
-          "the batches are "
+          "the batches total "
               + (end - start)
-              + " bytes together, more than a segment may have ("
+              + " bytes, which exceeds segment.bytes ("
               + log.config.segmentBytes()
               + ")");
     }
@@ -113,7 +115,7 @@ final class LogAppender {
     return new AppendOutcome.Appended(baseOffset, next - 1, valid.logAppendTimeMs());
   }
 
-  /** {@link PartitionLog#appendAsFollower}. */
+  /** See {@link PartitionLog#appendAsFollower}. */
   AppendOutcome appendAsFollower(MemoryRecords records, long nowMs) {
     ByteBuffer bytes = records.buffer();
     long baseOffset = log.logEndOffset;
@@ -162,26 +164,29 @@ final class LogAppender {
         || BatchLayout.computedCrc(bytes, at, batch.sizeBytes()) != batch.crc()) {
       return new AppendOutcome.Rejected(
           Errors.CORRUPT_MESSAGE,
-          "the batch that "
+          "the batch received for "
               + log.partition
-              + " was sent for offset "
+              + " at offset "
               + expectedOffset
-              + " is damaged");
+              + " is corrupt");
     }
     if (batch.baseOffset() < expectedOffset) {
       return new AppendOutcome.Rejected(
           Errors.OFFSET_OUT_OF_RANGE,
-          "the batch that "
+          "the batch received for "
               + log.partition
-              + " was sent begins at "
+              + " starts at offset "
               + batch.baseOffset()
-              + ", but its log ends at "
+              + ", but the log ends at "
               + expectedOffset);
     }
     return null;
   }
 
-  /** Writes whole batches whose offsets are set, and accounts for them. Does not publish. */
+  /**
+   * Writes complete batches whose offsets are already assigned, and updates the indexes, producer
+   * state and leader epochs. Does not publish a new view.
+   */
   private void append(
       ByteBuffer bytes, int start, int end, long lastOffset, long maxTimestamp, long nowMs) {
     int previousSize;
@@ -232,7 +237,7 @@ final class LogAppender {
     }
   }
 
-  /** Cuts off what a failed write has left, if it can. */
+  /** Tries to truncate the bytes that a failed write left behind. */
   void discardPartialWrite() {
     try {
       if (partialWrite) {
@@ -240,7 +245,7 @@ final class LogAppender {
         partialWrite = false;
       }
     } catch (IOException e) {
-      // Tried again before the next append; until then nobody reads past the end.
+      // The next append retries this. Until then, no reader reads past the end of the segment.
     }
   }
 
@@ -273,13 +278,15 @@ final class LogAppender {
     return waited > log.config.rollMs() - rollJitterMs;
   }
 
-  /** Two entries are left free: the one of the append, and the time index's last when it rolls. */
+  /**
+   * Reserves two entries: one for this append, and one for the final time index entry at a roll.
+   */
   private boolean full(SegmentIndex index) {
     return index.sizeBytes() + 2 * index.kind().entryBytes
         > Math.max(log.config.segmentIndexBytes(), 4 * index.kind().entryBytes);
   }
 
-  /** {@link PartitionLog#roll}. */
+  /** See {@link PartitionLog#roll}. */
   void roll(long nowMs) {
     if (log.segments.active().sizeBytes() == 0) {
       return;

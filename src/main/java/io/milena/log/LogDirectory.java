@@ -32,27 +32,27 @@ import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A directory that holds the logs of one disk of a node ({@code log.dirs} may name several), and
- * the files that Kafka keeps beside them.
+ * A log directory, which holds the logs on one disk of a node and the same auxiliary files as in
+ * Kafka. {@code log.dirs} may list several.
  *
  * <pre>
- *   milena.marker                      the directory is Milena's, see DirectoryOwnership
- *   meta.properties                    which cluster, node and directory this is
- *   recovery-point-offset-checkpoint   below it everything is on disk
- *   log-start-offset-checkpoint        first offset that may be read
- *   replication-offset-checkpoint      high watermarks
- *   topic-id-checkpoint                the topic IDs that the names in these three files refer to
- *   .kafka_cleanshutdown               present when every log was closed
- *   .boot-id                           in which life of the machine the logs were last written
- *   .lock                              held while a node uses the directory
- *   topic-0/ ...                       the logs
- *   topic-0.<id>-delete/               a log that was deleted, or has moved away
- *   topic-0.<id>-future/               a log that is being moved here
- *   topic-0.<id>-stray/                a quarantined log, left to the operator
+ * milena.marker                      marks the directory as Milena's, see DirectoryOwnership
+ * meta.properties                    the cluster, node and directory IDs
+ * recovery-point-offset-checkpoint   the offsets below which the logs are flushed
+ * log-start-offset-checkpoint        log start offsets
+ * replication-offset-checkpoint      high watermarks
+ * topic-id-checkpoint                the topic IDs that the names in these three files refer to
+ * .kafka_cleanshutdown               present if every log was closed cleanly
+ * .boot-id                           the machine's boot ID when the logs were last written
+ * .lock                              locked while a node uses the directory
+ * topic-0/ ...                       the logs
+ * topic-0.<id>-delete/               a log that was deleted or moved elsewhere
+ * topic-0.<id>-future/               a log that is being moved here
+ * topic-0.<id>-stray/                a quarantined log, left to the operator
  * </pre>
  *
- * <p>Checkpoints are replaced as a whole and forced: a crash leaves the old or the new one. One
- * thread at a time.
+ * <p>Checkpoints are replaced atomically and synced, so a crash leaves either the old or the new
+ * version. This class is not thread-safe.
  */
 public final class LogDirectory implements AutoCloseable {
 
@@ -77,25 +77,22 @@ public final class LogDirectory implements AutoCloseable {
   }
 
   /**
-   * Who a directory belongs to (KIP-631, KIP-858).
-   *
-   * @param clusterId of the cluster
-   * @param nodeId of the node
-   * @param directoryId of this directory
+   * The contents of {@code meta.properties}, which identify a directory and its owner (KIP-631,
+   * KIP-858).
    */
   public record Meta(String clusterId, int nodeId, Uuid directoryId) {}
 
   /**
-   * Takes a directory into use, making it if there is none.
+   * Opens and locks a directory, creating it if necessary.
    *
-   * @throws LogFailedException also when another process uses it, caused by a {@link
-   *     DirectoryInUseException}
+   * @throws LogFailedException if this fails; the cause is a {@link DirectoryInUseException} if
+   *     another process holds the lock
    */
   public static LogDirectory open(Path path) {
     return open(path, BootId.current());
   }
 
-  /** The same in a life of the machine; empty if it cannot be told from others. */
+  /** Opens a directory with the given boot ID, which is empty if it is unknown. */
   static LogDirectory open(Path path, Optional<String> bootId) {
     try {
       Files.createDirectories(path);
@@ -107,7 +104,7 @@ public final class LogDirectory implements AutoCloseable {
       }
       return new LogDirectory(path, channel, bootId);
     } catch (IOException e) {
-      throw LogFailedException.of(path, "taking it into use", e);
+      throw LogFailedException.of(path, "opening the directory", e);
     }
   }
 
@@ -140,12 +137,12 @@ public final class LogDirectory implements AutoCloseable {
     }
   }
 
-  /** Whether a node has ever used this directory for logs. */
+  /** Returns whether a node has ever used the path as a log directory. */
   public static boolean isOne(Path path) {
     return Files.exists(path.resolve(LOCK));
   }
 
-  /** Whether there are logs at a path, which may be in use or no directory at all. */
+  /** Returns whether a path contains logs. The path may be in use, and need not be a directory. */
   public static boolean hasLogs(Path path) {
     try (DirectoryStream<Path> entries = Files.newDirectoryStream(path, Files::isDirectory)) {
       for (Path entry : entries) {
@@ -163,26 +160,26 @@ public final class LogDirectory implements AutoCloseable {
     return path;
   }
 
-  /** Where the log of a partition lies. */
+  /** Returns the path of a partition's log. */
   public Path logPath(TopicPartition partition) {
     return path.resolve(partition.toString());
   }
 
-  /** Whether a partition has a directory here. */
+  /** Returns whether a partition has a directory here. */
   public boolean has(TopicPartition partition) {
     return Files.isDirectory(logPath(partition));
   }
 
-  /** When a log was last added or removed, or a file beside the logs; ms since 1970. */
+  /** Returns when a log or an auxiliary file was last added or removed, in epoch milliseconds. */
   public long changedMs() {
     try {
       return Files.getLastModifiedTime(path).toMillis();
     } catch (IOException e) {
-      throw LogFailedException.of(path, "looking whether it has changed", e);
+      throw LogFailedException.of(path, "reading its modification time", e);
     }
   }
 
-  /** Those of some partitions that have no directory here; one look at all of it. */
+  /** Returns the given partitions that have no directory here, using a single directory listing. */
   public List<TopicPartition> without(Collection<TopicPartition> partitions) {
     try {
       Set<String> names = LogFiles.names(path);
@@ -194,12 +191,14 @@ public final class LogDirectory implements AutoCloseable {
     }
   }
 
-  /** The partitions that have a log here, and the topic id each directory names. */
+  /**
+   * Returns the partitions that have a log here, each with the topic ID stored in its directory.
+   */
   public Map<TopicPartition, Optional<Uuid>> partitions() {
     return partitions(_ -> true);
   }
 
-  /** The same for some of them: only their directories are looked into. */
+  /** Like {@link #partitions()}, but reads only the directories of the matching partitions. */
   public Map<TopicPartition, Optional<Uuid>> partitions(Predicate<TopicPartition> wanted) {
     Map<TopicPartition, Optional<Uuid>> found =
         new TreeMap<>(
@@ -241,7 +240,7 @@ public final class LogDirectory implements AutoCloseable {
     }
   }
 
-  /** The topic id that a partition's directory names; empty without one, or without a directory. */
+  /** Returns the topic ID stored in a partition's directory, or empty if there is none. */
   public Optional<Uuid> topicId(TopicPartition partition) {
     try {
       return PartitionMetadataFile.read(logPath(partition));
@@ -251,20 +250,20 @@ public final class LogDirectory implements AutoCloseable {
   }
 
   /**
-   * Gives a partition's directory, which no log has open, the name of a deleted topic's: it is out
-   * of the way at once, and {@link #deleteLeftovers} removes it. A crash of the machine may bring
-   * it back until {@link #force}.
+   * Marks a partition's directory, which must not be open, for deletion by renaming it. This frees
+   * the name immediately, and {@link #deleteLeftovers} deletes the files later. A machine crash may
+   * undo the rename until {@link #force} is called.
    */
   public void setAside(TopicPartition partition) {
     rename(partition, LogFiles.deletedName(partition));
   }
 
-  /** Brings the names of all directories to disk. */
+  /** Syncs this directory, which makes the creation and renaming of its entries durable. */
   public void force() {
     try {
       AtomicFileWriter.syncDirectory(path);
     } catch (IOException e) {
-      throw LogFailedException.of(path, "bringing the names in it to disk", e);
+      throw LogFailedException.of(path, "syncing the directory", e);
     }
   }
 
@@ -293,21 +292,21 @@ public final class LogDirectory implements AutoCloseable {
       Files.move(logPath(partition), target, StandardCopyOption.ATOMIC_MOVE);
       return target;
     } catch (NoSuchFileException e) {
-      // It is gone, which is what was wanted.
+      // The directory is already gone.
       return target;
     } catch (IOException e) {
-      throw LogFailedException.of(logPath(partition), "setting it aside", e);
+      throw LogFailedException.of(logPath(partition), "renaming it", e);
     }
   }
 
   /**
-   * Which of two directories of the same partition in different log directories is ahead: the one
-   * with the newer leader epoch, else with more in it. A crash amid a move leaves two, as does a
-   * disk that comes back after its log was copied from another node.
+   * Orders two copies of a partition's log in different log directories by leader epoch, and then
+   * by how far they extend. Two copies exist after a crash during a move, or when a disk returns
+   * after its log was replicated again from another node.
    *
-   * @param latestEpoch of the leader epoch checkpoint, -1 without one
-   * @param lastBaseOffset of the last segment, -1 without one
-   * @param lastSegmentBytes of its log file
+   * @param latestEpoch the latest epoch in the leader epoch checkpoint, or -1 if there is none
+   * @param lastBaseOffset the base offset of the last segment, or -1 if there is none
+   * @param lastSegmentBytes the size of the last segment's log file
    */
   public record Freshness(int latestEpoch, long lastBaseOffset, long lastSegmentBytes)
       implements Comparable<Freshness> {
@@ -320,7 +319,7 @@ public final class LogDirectory implements AutoCloseable {
     }
   }
 
-  /** How far the log of a partition, which no one has open, has come. */
+  /** Determines how up to date a partition's log is. The log must not be open. */
   public Freshness freshness(TopicPartition partition) {
     Path directory = logPath(partition);
     try {
@@ -334,19 +333,19 @@ public final class LogDirectory implements AutoCloseable {
       long bytes = lastBase < 0 ? 0 : Files.size(LogFiles.file(directory, lastBase, LogFiles.LOG));
       return new Freshness(epoch, lastBase, bytes);
     } catch (IOException e) {
-      throw LogFailedException.of(directory, "looking how far it is", e);
+      throw LogFailedException.of(directory, "reading its latest leader epoch and segment", e);
     }
   }
 
   /**
-   * Makes sure that the directory can be written, by writing a small file and forcing it. A full
-   * disk is fine: what is there can be read. So is a process that has too many files open. Any
-   * thread: several logs may fail at once.
+   * Verifies that the directory is writable by writing and syncing a small file. A full disk or a
+   * lack of file descriptors is not a failure, because existing data remains readable. This method
+   * is thread-safe, as several logs may fail at once.
    *
-   * @throws LogFailedException when it cannot
+   * @throws LogFailedException if the directory is not writable
    */
   public synchronized void probe() {
-    // In place: where the directory itself is as it was, nobody needs to look through it.
+    // Overwrite in place. Changing the directory's modification time would trigger a rescan.
     try (FileChannel probe =
         FileChannel.open(
             path.resolve(PROBE), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
@@ -391,7 +390,7 @@ public final class LogDirectory implements AutoCloseable {
   /**
    * Deletes the directories of deleted topics that a crash left behind.
    *
-   * @return how many there were
+   * @return the number of directories deleted
    */
   public int deleteLeftovers() {
     try {
@@ -418,14 +417,14 @@ public final class LogDirectory implements AutoCloseable {
     return directories;
   }
 
-  /** Whether every log was closed when the directory was last used. */
+  /** Returns whether every log was closed when the directory was last used. */
   public boolean wasShutDownCleanly() {
     return Files.exists(path.resolve(CLEAN_SHUTDOWN));
   }
 
   /**
-   * Whether logs may lack what was written but not on disk: they were not closed, and the machine
-   * was started since. True where that is not known.
+   * Returns whether the logs may have lost unflushed writes, because they were not closed and the
+   * machine has rebooted since. Returns true if this cannot be determined.
    */
   public boolean mayHaveLostRecords() {
     if (wasShutDownCleanly()) {
@@ -441,12 +440,13 @@ public final class LogDirectory implements AutoCloseable {
   }
 
   /**
-   * Removes the mark of a clean stop, and says in which life of the machine the logs are written;
-   * before the first log is written to.
+   * Records the current boot ID and removes the clean shutdown marker. Must be called before any
+   * log is written.
    */
   public void markInUse() {
     try {
-      // First: a crash amid this leaves the mark of the clean stop, which is still true.
+      // Write the boot ID first, so that a crash here leaves a clean shutdown marker that is still
+      // valid.
       replace(BOOT_ID, bootId.orElse(""));
     } catch (LogFailedException failure) {
       if (failure.kind() != LogFailedException.Kind.SHORTAGE) {
@@ -463,7 +463,9 @@ public final class LogDirectory implements AutoCloseable {
     }
   }
 
-  /** A full disk does not keep a node from starting: without the file it only knows less later. */
+  /**
+   * Lets a node start on a full disk. Without the file, a later crash counts as a machine crash.
+   */
   private void forgetBootId() {
     try {
       Files.deleteIfExists(path.resolve(BOOT_ID));
@@ -472,7 +474,9 @@ public final class LogDirectory implements AutoCloseable {
     }
   }
 
-  /** Leaves the mark of a clean stop; after the last log and checkpoint have been written. */
+  /**
+   * Writes the clean shutdown marker. Must be called after all logs and checkpoints are written.
+   */
   public void markCleanShutdown() {
     // Kafka writes JSON here since KIP-966; the broker epoch is not known at this level.
     replace(CLEAN_SHUTDOWN, "{\"version\":0,\"brokerEpoch\":-1}");
@@ -520,7 +524,7 @@ public final class LogDirectory implements AutoCloseable {
     write(HIGH_WATERMARKS, offsets);
   }
 
-  /** What the checkpoints say about one log, to open it with. */
+  /** Returns the checkpointed state that is needed to open a log. */
   public OpenState openState(
       TopicPartition partition,
       Map<TopicPartition, Long> recoveryPoints,
@@ -531,7 +535,7 @@ public final class LogDirectory implements AutoCloseable {
         wasShutDownCleanly());
   }
 
-  /** Whose directory this is; empty when it is new. */
+  /** Reads {@code meta.properties}, or returns empty if the directory is new. */
   public Optional<Meta> meta() {
     Path file = path.resolve(META_PROPERTIES);
     if (!Files.exists(file)) {
@@ -564,7 +568,7 @@ public final class LogDirectory implements AutoCloseable {
             + "\n");
   }
 
-  /** Lets another process use the directory. */
+  /** Releases the lock, so that another process can use the directory. */
   @Override
   public void close() {
     try {

@@ -4,14 +4,12 @@ import io.milena.log.segment.Segment;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Prepares and completes the flushes of a log; running one is {@link PartitionLog.PendingFlush}.
- */
+/** Prepares and completes the flushes of a log. {@link PartitionLog.PendingFlush} does the I/O. */
 final class LogFlusher {
 
   private LogFlusher() {}
 
-  /** {@link PartitionLog#prepareFlush}. */
+  /** See {@link PartitionLog#prepareFlush}. */
   static PartitionLog.PendingFlush prepare(LogState log, long upToOffset) {
     long offset = Math.min(upToOffset, log.logEndOffset);
     List<Segment> behind = new ArrayList<>();
@@ -27,14 +25,15 @@ final class LogFlusher {
     return new PartitionLog.PendingFlush(log, behind, offset);
   }
 
-  /** {@link PartitionLog#completeFlush}. */
+  /** See {@link PartitionLog#completeFlush}. */
   static void complete(LogState log, PartitionLog.PendingFlush flush) {
     if (flush.isEmpty() || flush.truncationsBefore != log.truncations) {
       return;
     }
     long reached = flush.offset();
     if (flush.unsealed != null && flush.unsealed != log.segments.active()) {
-      // It was rolled meanwhile, so its indexes are not on disk yet: leave it to the next flush.
+      // The segment was rolled during the flush, so its indexes are not on disk yet. The next flush
+      // covers it.
       reached = Math.min(reached, flush.unsealed.baseOffset());
     }
     log.directoryChangesForced = flush.directoryChanges;

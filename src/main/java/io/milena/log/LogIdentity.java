@@ -14,11 +14,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sees to it that a directory belongs to the topic whose log is opened in it.
+ * Verifies that a log's directory belongs to the topic for which it is opened.
  *
- * <p>{@code partition.metadata} is on disk before anything of the log counts as flushed, not
- * earlier, so a machine crash can leave it empty or missing. So can an incomplete copy of a log.
- * Records without a topic ID may belong to any topic of that name, so they are never adopted.
+ * <p>{@code partition.metadata} is only synced by the first flush of the log, so a machine crash
+ * can leave it empty or missing. So can an incomplete copy of a log. Records without a topic ID may
+ * belong to any topic of that name, so they are never adopted.
  */
 final class LogIdentity {
 
@@ -27,10 +27,10 @@ final class LogIdentity {
   private LogIdentity() {}
 
   /**
-   * Makes {@code partition.metadata} name {@code topicId}, if it names nothing yet.
+   * Writes {@code topicId} to {@code partition.metadata} unless the file already has a topic ID.
    *
-   * @throws LogFailedException when it names another topic, or has lost the name of a log that was
-   *     flushed
+   * @throws LogFailedException if the file has a different topic ID, or is empty although the log
+   *     was flushed
    */
   static void settle(Path directory, TopicPartition partition, Uuid topicId, OpenState state)
       throws IOException {
@@ -47,7 +47,7 @@ final class LogIdentity {
               + stored.get()
               + ", not to "
               + topicId
-              + "; move it away if that topic is gone");
+              + "; move the directory away if that topic was deleted");
     }
   }
 
@@ -57,13 +57,13 @@ final class LogIdentity {
       throw LogFailedException.corrupt(
           directory,
           PartitionMetadataFile.NAME
-              + " is missing or empty, though records up to offset "
+              + " is missing or empty, although records up to offset "
               + state.recoveryPoint()
-              + " were flushed; if they are of the topic with id "
+              + " were flushed; if they belong to topic id "
               + topicId
-              + ", write two lines into it, 'version: 0' and 'topic_id: "
+              + ", write the two lines 'version: 0' and 'topic_id: "
               + topicId
-              + "', and start the node again");
+              + "' to the file and restart the node");
     }
     Path aside = directory.resolveSibling(LogFiles.uniqueName(partition, LogFiles.STRAY_DIRECTORY));
     Files.move(directory, aside);

@@ -30,11 +30,11 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Opens the files of a log: finishes or undoes what a crash interrupted, checks what was not
- * flushed, and works out everything that {@link PartitionLog} keeps in memory.
+ * Loads a log from its files. It completes or rolls back operations that a crash interrupted,
+ * validates unflushed data, and rebuilds the state that {@link PartitionLog} keeps in memory.
  *
- * <p>After a clean stop nothing is read but the end of the active segment. Otherwise what may have
- * been written since the recovery point is read and checked, see {@link RecoveryScan}.
+ * <p>After a clean shutdown, only the end of the active segment is read. Otherwise, {@link
+ * RecoveryScan} validates everything that may have been written after the recovery point.
  */
 public final class LogLoader {
 
@@ -42,7 +42,9 @@ public final class LogLoader {
 
   private final Path directory;
 
-  /** What was there before anything was opened; saves looking for what is not. */
+  /**
+   * The file names in the directory before loading, which avoid lookups of files that do not exist.
+   */
   private final Set<String> names;
 
   private final LogConfig config;
@@ -85,8 +87,8 @@ public final class LogLoader {
   }
 
   /**
-   * Whether nothing was ever written to the log, as the checkpoints say and its only segment does:
-   * of some thousand logs most are like this, and need no look at their directory.
+   * Returns whether the checkpoints and the first segment show that the log was never written to.
+   * On a node with thousands of logs this is the common case, and it needs no directory listing.
    */
   private boolean isUntouched() throws IOException {
     if (!state.cleanShutdown() || state.recoveryPoint() != 0 || state.logStartOffset() != 0) {
@@ -113,11 +115,11 @@ public final class LogLoader {
       throw LogFailedException.corrupt(
           directory,
           damaged.getMessage()
-              + "; with the node stopped, 'bin/milena log repair' makes it anew from the records");
+              + "; stop the node and run 'bin/milena log repair' to rebuild it from the records");
     }
   }
 
-  /** Files that waited for their deletion, and replacements that a crash cut short. */
+  /** Deletes files that were marked for deletion, and temporary files left by a crash. */
   private void removeLeftovers(Set<String> files) throws IOException {
     for (String name : List.copyOf(files)) {
       if (name.endsWith(LogFiles.DELETED) || name.endsWith(AtomicFileWriter.TEMPORARY_SUFFIX)) {
@@ -129,7 +131,7 @@ public final class LogLoader {
 
   void load() throws IOException {
     Set<String> damagedIndexes = listSegments();
-    // The leader epochs' file may have been lost with the machine; the batches have them, too.
+    // A machine crash may have lost the leader epoch checkpoint. Rebuild it from the batches.
     boolean whole = !state.cleanShutdown() && savedEpochs.entries().isEmpty();
     long scanFrom = whole && !segments.isEmpty() ? segments.firstKey() : firstOffsetToScan();
     while (true) {
@@ -140,7 +142,7 @@ public final class LogLoader {
         if (whole && damage.baseOffset() >= scanFrom) {
           throw damage;
         }
-        // Where damage shows that was not looked for, everything from there on is checked.
+        // Corruption was found outside the scanned range. Validate everything from that segment on.
         scanFrom = Math.min(scanFrom, damage.baseOffset());
         whole = true;
       }
@@ -148,8 +150,10 @@ public final class LogLoader {
   }
 
   /**
-   * @param scanFrom base offset of the first segment to check
-   * @param whole whether to check that from its beginning
+   * Loads the log, validating the segments from {@code scanFrom} on.
+   *
+   * @param scanFrom the base offset of the first segment to validate
+   * @param whole whether to validate that segment from its beginning
    */
   private void load(Set<String> damagedIndexes, long scanFrom, boolean whole) throws IOException {
     for (Segment segment : new ArrayList<>(segments.values())) {
@@ -178,10 +182,10 @@ public final class LogLoader {
   }
 
   /**
-   * Up to where a segment need not be checked: the newest producer snapshot below the recovery
-   * point, to which the producers are brought. One within a segment was taken when the log was
-   * closed, or had just been checked, and the indexes up to there were written with it; it goes
-   * when the log is cut before it.
+   * Returns the offset up to which a segment needs no validation, and restores the producer state
+   * at that offset. This is the offset of the latest producer snapshot below the recovery point. A
+   * snapshot within a segment is only taken when the log is closed or has just been validated, and
+   * the indexes up to that offset are written with it. Truncating below a snapshot deletes it.
    */
   private long checkedEnd(long baseOffset) throws IOException {
     snapshots.reload(producers, logStartOffset, state.recoveryPoint(), nowMs, producerExpirationMs);
@@ -189,7 +193,10 @@ public final class LogLoader {
     return snapshot.isPresent() ? Math.max(baseOffset, snapshot.getAsLong()) : baseOffset;
   }
 
-  /** Lists the segments; returns the log files whose indexes are missing or of an odd size. */
+  /**
+   * Lists the segments, and returns the log files whose indexes are missing or have an invalid
+   * size.
+   */
   private Set<String> listSegments() throws IOException {
     Set<String> indexes = new HashSet<>();
     for (String name : names) {
@@ -213,7 +220,7 @@ public final class LogLoader {
     Set<String> damaged = new HashSet<>();
     for (Segment segment : segments.values()) {
       if (indexes.isEmpty() && segment.sizeBytes() == 0) {
-        continue; // A log that nobody has written to, of which there may be thousands.
+        continue; // The log was never written to. There may be thousands of these.
       }
       String prefix = LogFiles.prefix(segment.baseOffset());
       if (indexes.contains(prefix + LogFiles.TRANSACTION_INDEX)) {
@@ -233,7 +240,9 @@ public final class LogLoader {
     return present.contains(name) && Files.size(directory.resolve(name)) % kind.entryBytes == 0;
   }
 
-  /** Base offset of the first segment that must be checked; the maximum when none must. */
+  /**
+   * Returns the base offset of the first segment to validate, or {@code Long.MAX_VALUE} if none.
+   */
   private long firstOffsetToScan() {
     if (state.cleanShutdown() || segments.isEmpty()) {
       return Long.MAX_VALUE;
@@ -242,7 +251,7 @@ public final class LogLoader {
     return floor == null ? segments.firstKey() : floor;
   }
 
-  /** Brings producer state to the beginning of the segments to scan, or to the end of the log. */
+  /** Restores the producer state up to the first segment to scan, or up to the end of the log. */
   private void loadProducers(long upTo) throws IOException {
     long bound = segments.isEmpty() ? -1 : upTo;
     snapshots.reload(producers, logStartOffset, bound, nowMs, producerExpirationMs);
@@ -279,7 +288,7 @@ public final class LogLoader {
       if (logEndOffset >= logStartOffset) {
         return;
       }
-      // The log start offset was moved past what has survived.
+      // The log start offset is beyond the end of the recovered records.
       for (Segment segment : segments.values()) {
         report.deletedSegments++;
         segment.dispose();

@@ -23,18 +23,19 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Moves a log to another directory of the node while it is read and written (KIP-113): copies it
- * into a {@code -future} directory as a follower would, checking every batch, until little is
- * missing; then its owner copies the rest and goes on with the copy.
+ * Moves a log to another log directory of the node while it is being read and written (KIP-113).
+ * The log is copied into a {@code -future} directory as a follower would copy it, validating every
+ * batch, until the copy has almost caught up. The log's owner thread then copies the remainder and
+ * switches to the copy.
  *
- * <p>A crash before the copy has its final name leaves the log where it was. One after that, before
- * the old directory has been set aside, leaves two of the same content; see {@link
- * LogDirectory#freshness}. {@link #copy} and {@link #abandon} belong to one thread, {@link #finish}
- * to the log's owner, while that thread waits.
+ * <p>A crash before the copy has its final name leaves the log in its original directory. A crash
+ * after that, but before the old directory is marked for deletion, leaves two identical logs; see
+ * {@link LogDirectory#freshness}. {@link #copy} and {@link #abandon} must be called from a single
+ * thread. {@link #finish} runs on the log's owner thread while that thread waits.
  */
 public final class LogMove {
 
-  /** Bytes that the owner may still have to copy: some milliseconds of its time. */
+  /** The most that the owner thread copies itself, which blocks it for a few milliseconds. */
   static final long REST_BYTES_MAX = 1 << 20;
 
   private static final int CHUNK_BYTES = 1 << 20;
@@ -47,16 +48,18 @@ public final class LogMove {
   private volatile @Nullable PartitionLog copy;
   private int truncations = -1;
 
-  /** How an attempt to finish ended. */
+  /** The result of an attempt to finish the move. */
   public enum Finished {
-    /** The log goes on with the copy. */
+    /** The log has switched to the copy. */
     MOVED,
-    /** Too much was appended meanwhile, or the log was truncated: copy on, and try again. */
+    /** The copy is too far behind, or the log was truncated. Continue copying and try again. */
     NOT_YET
   }
 
   /**
-   * @param target directory that holds the logs of another disk
+   * Prepares a move and suspends compaction of the source log.
+   *
+   * @param target the log directory on the destination disk
    */
   public LogMove(PartitionLog source, Uuid topicId, LogDirectory target, Clock clock) {
     this.source = source;
@@ -69,31 +72,31 @@ public final class LogMove {
     source.setMoving(true);
   }
 
-  /** Bytes that have been copied so far. Any thread. */
+  /** Returns the number of bytes copied so far. This method is thread-safe. */
   public long copiedBytes() {
     PartitionLog now = copy;
     return now == null ? 0 : now.view().sizeBytes();
   }
 
-  /** Exclusive end of what has been copied so far. Any thread. */
+  /** Returns the end offset of the copy. This method is thread-safe. */
   public long copiedToOffset() {
     PartitionLog now = copy;
     return now == null ? 0 : now.view().logEndOffset();
   }
 
   /**
-   * Copies what the log has now, and brings the copy to disk.
+   * Copies the log up to its current end offset and flushes the copy.
    *
-   * @return false when it was stopped
-   * @throws LogFailedException when the copy cannot be written, or the log is damaged
-   * @throws IOException when the log cannot be read
+   * @return false if copying was stopped
+   * @throws LogFailedException if the copy cannot be written or the log is corrupt
+   * @throws IOException if the log cannot be read
    */
   public boolean copy(CompactionPace pace) throws IOException {
     PartitionLog to = copy;
     if (to == null) {
       to = begin();
     }
-    // What is appended meanwhile is left to the next round, or to the owner.
+    // Records appended after this point are copied in the next round or by the owner thread.
     long end = source.view().logEndOffset();
     while (true) {
       LogView from = source.view();
@@ -126,7 +129,7 @@ public final class LogMove {
     return opened;
   }
 
-  /** Where the log begins within a batch, the copy has that batch as a whole, as the log has. */
+  /** Restarts the copy at the log start offset, or at the start of the batch that contains it. */
   private static void startAnew(PartitionLog to, LogView from) throws IOException {
     long start = from.logStartOffset();
     FileRegion first = from.read(start, 1, from.logEndOffset(), false);
@@ -134,14 +137,17 @@ public final class LogMove {
   }
 
   private int copyChunk(LogView from, PartitionLog to) throws IOException {
-    // Where the log begins within a batch, the copy ends before that batch.
+    // If the log start offset is inside a batch, the copy ends before that batch.
     long next = Math.max(to.logEndOffset(), from.logStartOffset());
     FileRegion region = from.read(next, CHUNK_BYTES, from.logEndOffset(), true);
     if (!(region instanceof SegmentRegion(FileChannel channel, long position, int size, long _))
         || channel == null
         || size == 0) {
       throw new IOException(
-          source.directory() + " has no batch at offset " + to.logEndOffset() + ", within the log");
+          source.directory()
+              + " has no batch at offset "
+              + to.logEndOffset()
+              + ", although the offset is in range");
     }
     ByteBuffer bytes = SegmentReader.readFully(channel, position, size);
     long before = to.logEndOffset();
@@ -152,19 +158,22 @@ public final class LogMove {
     }
     if (to.logEndOffset() == before) {
       throw new IOException(
-          source.directory() + " has no whole batch at offset " + before + ", within the log");
+          source.directory()
+              + " has no complete batch at offset "
+              + before
+              + ", although the offset is in range");
     }
     return size;
   }
 
   /**
-   * Copies what is still missing and has the log go on with the copy, at its final place.
+   * Copies the remaining records, gives the copy its final name and switches the log to it.
    *
-   * @param owned the log, on its owner
-   * @param highWatermark exclusive
-   * @param onMoved given the old files, which are no longer the log's
-   * @throws LogFailedException when the copy cannot be written; the log is as it was
-   * @throws IOException when the log cannot be read, or the copy not be renamed
+   * @param owned the log, accessed on its owner thread
+   * @param highWatermark the high watermark (exclusive)
+   * @param onMoved receives the old files, which no longer belong to the log
+   * @throws LogFailedException if the copy cannot be written; the log is unchanged
+   * @throws IOException if the log cannot be read or the copy cannot be renamed
    */
   public Finished finish(
       PartitionLog owned,
@@ -173,11 +182,11 @@ public final class LogMove {
       throws IOException {
     PartitionLog to = copy;
     if (owned != source || to == null) {
-      throw new IllegalStateException(owned.partition() + " is not what was copied");
+      throw new IllegalStateException(owned.partition() + " is not the log that was copied");
     }
     LogView from = owned.view();
     if (owned.truncations() != truncations) {
-      // Nothing of the copy can be trusted any more.
+      // The log was truncated, so the copy may have diverged from it.
       to.truncateFullyAndStartAt(0);
       truncations = owned.truncations();
       return Finished.NOT_YET;
@@ -220,7 +229,7 @@ public final class LogMove {
     AtomicFileWriter.syncDirectory(to.getParent());
   }
 
-  /** Removes what has been copied; after the log has moved, does nothing. */
+  /** Deletes the partial copy. Has no effect if the move has completed. */
   public void abandon() {
     PartitionLog now = copy;
     copy = null;
@@ -230,7 +239,7 @@ public final class LogMove {
         now.delete();
       }
     } catch (LogFailedException failure) {
-      // The next start of the node removes it.
+      // The copy is deleted at the next startup.
     }
   }
 }

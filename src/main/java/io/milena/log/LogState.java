@@ -17,9 +17,9 @@ import java.util.List;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * What the owner of a log keeps of it in memory. {@link LogAppender}, {@link LogFlusher}, {@link
- * LogTruncation} and {@link SegmentReplacement} work on it for {@link PartitionLog}. One thread at
- * a time; any thread reads what is volatile.
+ * The in-memory state of a log, which {@link LogAppender}, {@link LogFlusher}, {@link
+ * LogTruncation} and {@link SegmentReplacement} modify on behalf of {@link PartitionLog}. It is
+ * confined to the log's owner thread, except that any thread may read the volatile fields.
  */
 final class LogState {
 
@@ -30,7 +30,7 @@ final class LogState {
   Path directory;
   LogConfig config;
 
-  /** Replaced only when the log goes on for another one, see {@link PartitionLog#switchTo}. */
+  /** Replaced only when this log takes over from another; see {@link PartitionLog#switchTo}. */
   ProducerStates producers;
 
   long logStartOffset;
@@ -40,16 +40,16 @@ final class LogState {
   /** Changed only by {@link #saveCompaction}. */
   CompactionState compaction;
 
-  /** How often files have been created, removed or replaced, by this process or before. */
+  /** Counts file creations, deletions and replacements, including those of a previous process. */
   int directoryChanges = 1;
 
-  /** So many of these changes are on disk. */
+  /** The value of {@link #directoryChanges} that the last directory sync covered. */
   int directoryChangesForced;
 
-  /** How often something has been taken back from the end. */
+  /** The number of truncations. */
   int truncations;
 
-  /** Everything below is on disk. */
+  /** All records below this offset are flushed. */
   volatile long recoveryPoint;
 
   /**
@@ -91,7 +91,7 @@ final class LogState {
         : Math.min(logEndOffset, Math.max(syncRequiredFrom, recoveryPoint));
   }
 
-  /** Shows readers what the log is now. */
+  /** Publishes the current state to readers as a new view. */
   void publish() {
     view = newView();
   }
@@ -118,7 +118,7 @@ final class LogState {
     }
   }
 
-  /** Makes a later offset the first that can be read. Does not publish. */
+  /** Advances the log start offset. Does not publish a new view. */
   void moveLogStart(long offset) {
     logStartOffset = offset;
     epochs = epochs.truncatedFromStart(offset);
@@ -126,8 +126,8 @@ final class LogState {
   }
 
   /**
-   * Writes the leader epochs when their file is behind. The next flush has it on disk: a change of
-   * leaders waits for this, in each of its partitions.
+   * Writes the leader epoch checkpoint if it is out of date. Syncing is left to the next flush,
+   * because a leader change waits for this method in each affected partition.
    */
   void saveEpochs() {
     try {
@@ -137,7 +137,7 @@ final class LogState {
     }
   }
 
-  /** The same where it can wait for space: a log is truncated on a full disk, too. */
+  /** Like {@link #saveEpochs}, but tolerates a full disk, on which truncation must still work. */
   void noteEpochs() throws IOException {
     try {
       writeEpochs();
@@ -156,7 +156,7 @@ final class LogState {
     }
   }
 
-  /** Has the names of the files on disk, and the small ones themselves. Any thread. */
+  /** Syncs the directory, the topic ID file and the leader epoch checkpoint. Safe on any thread. */
   void forceDirectory() throws IOException {
     try {
       LogFiles.force(directory.resolve(PartitionMetadataFile.NAME));
@@ -168,23 +168,23 @@ final class LogState {
   }
 
   /**
-   * Takes producer state back to the end of the log, which has been taken back. It is worked out
-   * anew from a snapshot and all batches behind it only where too much is gone: that may be a
-   * gigabyte of them, while a change of leaders takes a few batches, and clients wait.
+   * Rolls the producer state back to the log end offset after a truncation. The state is rebuilt
+   * from a snapshot and the batches after it only if it cannot be rolled back in memory. A rebuild
+   * may read a gigabyte while clients wait, whereas a leader change truncates only a few batches.
    */
   void truncateProducers() throws IOException {
     snapshots.deleteAfter(logEndOffset);
     if (producers.truncateTo(logEndOffset)) {
       return;
     }
-    // Time plays no part: what had expired is gone from the snapshots, or will expire again.
+    // Skip expiration: expired producers are either absent from the snapshots or will expire again.
     snapshots.reload(producers, logStartOffset, logEndOffset, 0, Long.MAX_VALUE);
     ProducerReplay.replay(List.of(segments.array()), producers);
   }
 
   /**
-   * Notes that the log is sound up to its end: once that is on disk, no start need read it again.
-   * Without space for that the next one does.
+   * Records that the log has been validated up to its end, so that later startups need not scan it
+   * again once it is flushed. If the disk is full, the next startup repeats the scan.
    */
   void noteChecked() throws IOException {
     try {
@@ -198,14 +198,14 @@ final class LogState {
     }
   }
 
-  /** Writes what is known of producers at the end of the log. */
+  /** Writes a producer state snapshot at the log end offset. */
   void takeSnapshot(boolean force) throws IOException {
     if (logEndOffset > logStartOffset) {
       snapshots.take(producers, force);
     }
   }
 
-  /** Takes segments out of the log; their files go after {@code file.delete.delay.ms}. */
+  /** Removes segments from the log. Their files are deleted after {@code file.delete.delay.ms}. */
   void removeSegments(int from, int to, long nowMs) throws IOException {
     if (from >= to) {
       return;
@@ -217,9 +217,9 @@ final class LogState {
   }
 
   /**
-   * Marks the files of a segment that leaves the log.
+   * Marks the files of a removed segment for deletion.
    *
-   * @param nowMs wall-clock time from which their delay counts; 0 for none
+   * @param nowMs the wall-clock time at which the deletion delay starts, or 0 for no delay
    */
   void expire(Segment segment, long nowMs) throws IOException {
     segments.expire(segment, nowMs == 0 ? 0 : nowMs + config.fileDeleteDelayMs());

@@ -8,12 +8,12 @@ import io.milena.log.segment.SegmentReader;
 import java.io.IOException;
 import java.util.List;
 
-/** Takes back the end of a log. */
+/** Truncates the end of a log. */
 final class LogTruncation {
 
   private LogTruncation() {}
 
-  /** {@link PartitionLog#truncateTo}. */
+  /** See {@link PartitionLog#truncateTo}. */
   static long truncateTo(LogState log, long offset) {
     if (offset >= log.logEndOffset) {
       return log.logEndOffset;
@@ -27,7 +27,7 @@ final class LogTruncation {
       int last = log.view.floor(offset);
       SegmentReader.Located first = log.view.reader(last).find(offset);
       if (first != null && first.header().baseOffset() < log.logStartOffset) {
-        // Only a batch that the log start offset cuts is left, and it goes.
+        // The batch to remove contains the log start offset, so no records remain.
         startAnew(log, log.logStartOffset);
         return log.logEndOffset;
       }
@@ -53,7 +53,7 @@ final class LogTruncation {
     }
   }
 
-  /** {@link PartitionLog#truncateFullyAndStartAt}. */
+  /** See {@link PartitionLog#truncateFullyAndStartAt}. */
   static void startAnew(LogState log, long offset) {
     try {
       log.truncations++;
@@ -80,7 +80,8 @@ final class LogTruncation {
       }
       log.noteEpochs();
     } catch (IOException e) {
-      throw LogFailedException.of(log.directory, "starting anew at offset " + offset, e);
+      throw LogFailedException.of(
+          log.directory, "truncating fully and restarting at offset " + offset, e);
     }
   }
 }

@@ -36,26 +36,26 @@ import org.apache.kafka.common.record.internal.RecordBatch;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The log of one replica of a partition: a directory of segment files in Kafka's format.
+ * The log of one partition replica, stored as a directory of segment files in Kafka's format.
  *
- * <p>One thread at a time, its owner, may call anything; any thread may call {@link #view()} and
- * {@link PendingFlush#run()}. An append is in the file (in the page cache) when it returns, and in
- * every view from then on; it is on disk once a flush has been completed past it.
+ * <p>This class is not thread-safe. It is confined to one thread at a time, called the owner
+ * thread, except that any thread may call {@link #view()} and {@link PendingFlush#run()}. When an
+ * append returns, the records are in the page cache and visible in every later view. They are
+ * durable once a flush has completed past them.
  *
- * <p>Files that retention, truncation or compaction take out of the log keep their readers for
- * {@code file.delete.delay.ms}; then they are deleted and closed, and who still reads from an older
- * view gets an {@link IOException}. That happens in {@link #deleteExpiredFiles}, which retention
- * calls too.
+ * <p>Files that retention, truncation or compaction remove from the log remain readable for {@code
+ * file.delete.delay.ms}. {@link #deleteExpiredFiles}, which retention also calls, then closes and
+ * deletes them. After that, reading them through an older view throws an {@link IOException}.
  *
- * <p>Failures of the file system are thrown as {@link LogFailedException}. An append that fails
- * leaves the log as it was; it can be tried again.
+ * <p>File system failures are thrown as {@link LogFailedException}. A failed append leaves the log
+ * unchanged and can be retried.
  */
 public final class PartitionLog implements ReplicatedLog {
 
-  /** Replaced as a whole when the log has been moved to another directory. */
+  /** Replaced when the log moves to another directory. */
   private volatile LogState log;
 
-  /** Null until something is appended, which to most of some thousand logs nothing is. */
+  /** Created on the first append, because most logs on a node with thousands of them are idle. */
   private @Nullable LogAppender appender;
 
   /** See {@link #limitPurges}. */
@@ -65,8 +65,10 @@ public final class PartitionLog implements ReplicatedLog {
   private volatile boolean moving;
 
   /**
-   * @param log ready to use
-   * @param report what opening it had to do
+   * The result of opening a log.
+   *
+   * @param log the log, ready for use
+   * @param report the recovery work that was needed
    */
   public record Opened(PartitionLog log, RecoveryReport report) {}
 
@@ -75,11 +77,12 @@ public final class PartitionLog implements ReplicatedLog {
   }
 
   /**
-   * Opens a log, making its directory if there is none, and recovers it if it must.
+   * Opens a log, creating its directory and recovering it if necessary.
    *
-   * @param directory {@code <topic>-<partition>}
-   * @param topicId written to {@code partition.metadata} when not there yet
-   * @throws LogFailedException also when the directory belongs to a topic with another id
+   * @param directory the log's directory, named {@code <topic>-<partition>}
+   * @param topicId the topic ID, which is written to {@code partition.metadata} if that has none
+   * @throws LogFailedException if the log cannot be opened, or the directory has a different topic
+   *     ID
    */
   public static Opened open(
       Path directory,
@@ -125,9 +128,10 @@ public final class PartitionLog implements ReplicatedLog {
   }
 
   /**
-   * Who sent records that have not been checked yet, or -1: they may be anything.
+   * Returns the producer ID of the first batch, or -1 if there is none.
    *
-   * @param records as a client sent them
+   * @param records records as a client sent them, which have not been validated and may be
+   *     malformed
    */
   public static long producerId(MemoryRecords records) {
     ByteBuffer buffer = records.buffer();
@@ -138,7 +142,7 @@ public final class PartitionLog implements ReplicatedLog {
         : RecordBatch.NO_PRODUCER_ID;
   }
 
-  // ---- what it is
+  // ---- accessors
 
   public TopicPartition partition() {
     return log.partition;
@@ -152,7 +156,7 @@ public final class PartitionLog implements ReplicatedLog {
     return log.config;
   }
 
-  /** The newest view: one volatile read, from any thread. */
+  /** Returns the latest view. This is a single volatile read and is safe on any thread. */
   @Override
   public LogView view() {
     return log.view;
@@ -168,7 +172,10 @@ public final class PartitionLog implements ReplicatedLog {
     return log.logEndOffset;
   }
 
-  /** Everything below is on disk: what {@code recovery-point-offset-checkpoint} keeps. */
+  /**
+   * Returns the offset below which all records are flushed, as stored in {@code
+   * recovery-point-offset-checkpoint}.
+   */
   @Override
   public long recoveryPoint() {
     return log.recoveryPoint;
@@ -179,43 +186,43 @@ public final class PartitionLog implements ReplicatedLog {
     return log.firstOffsetAwaitingSync();
   }
 
-  /** First offset of the active segment: everything below is in segments that are complete. */
+  /** Returns the base offset of the active segment. All earlier offsets are in sealed segments. */
   public long activeBaseOffset() {
     return log.segments.active().baseOffset();
   }
 
-  /** First offset of the first transaction that is open or not replicated yet (LSO). */
+  /** Returns the first offset of the earliest open or not yet replicated transaction (the LSO). */
   @Override
   public OptionalLong firstUnstableOffset() {
     return log.producers.firstUnstableOffset();
   }
 
-  /** Transactions whose end lies below are stable from now on. */
+  /** Marks the transactions that ended below the high watermark as stable. */
   @Override
   public void onHighWatermark(long highWatermark) {
     log.producers.onHighWatermark(highWatermark);
   }
 
-  /** The producers that the log remembers, in order of id. */
+  /** Returns the producers that have state in this log, ordered by producer ID. */
   public List<ActiveProducer> activeProducers() {
     return log.producers.active();
   }
 
-  /** {@link ProducerStates#expectTransaction}. */
+  /** See {@link ProducerStates#expectTransaction}. */
   public long expectTransaction(long producerId, short epoch) {
     return log.producers.expectTransaction(producerId, epoch);
   }
 
-  /** Forgets producers that have written nothing for {@code producer.id.expiration.ms}. */
+  /** Removes the state of producers that have been idle for {@code producer.id.expiration.ms}. */
   public void removeExpiredProducers(long nowMs) {
     log.producers.removeExpired(nowMs, log.config.producerExpirationMs());
   }
 
   /**
-   * Makes sure that the files of all segments are still in the directory. Appends and flushes look
-   * after theirs by themselves, appends once a second.
+   * Verifies that the files of all segments still exist. Flushes check the files that they touch,
+   * and appends do so once per second.
    *
-   * @throws LogFailedException that names a file which somebody has removed or replaced
+   * @throws LogFailedException if a file was deleted or replaced externally; the message names it
    */
   public void checkFiles() {
     try {
@@ -223,11 +230,11 @@ public final class PartitionLog implements ReplicatedLog {
         segment.checkInPlace();
       }
     } catch (IOException e) {
-      throw LogFailedException.of(log.directory, "looking after its files", e);
+      throw LogFailedException.of(log.directory, "checking that its files exist", e);
     }
   }
 
-  /** Settings for what happens from now on. */
+  /** Applies a new configuration to subsequent operations. */
   public void updateConfig(LogConfig newConfig) {
     log.config = newConfig;
     if (appender != null) {
@@ -247,13 +254,13 @@ public final class PartitionLog implements ReplicatedLog {
   }
 
   /**
-   * Checks batches, gives them the next offsets and the epoch, and writes them.
+   * Validates batches, assigns them the next offsets and the leader epoch, and appends them.
    *
-   * @param records offsets, epoch and timestamps are written into these bytes
-   * @param leaderEpoch of the leadership in which the caller appends; not below the newest in the
+   * @param records the batches; offsets, epoch and timestamps are written into this buffer
+   * @param leaderEpoch the caller's leader epoch, which must not be below the latest epoch in the
    *     log
-   * @param nowMs wall-clock time
-   * @throws LogFailedException when the file system refuses; the log is as it was
+   * @param nowMs the wall-clock time
+   * @throws LogFailedException if the write fails; the log is unchanged
    */
   public AppendOutcome appendAsLeader(
       MemoryRecords records, int leaderEpoch, AppendOrigin origin, long nowMs) {
@@ -261,27 +268,27 @@ public final class PartitionLog implements ReplicatedLog {
   }
 
   /**
-   * Appends what a leader sent, as it is. A last batch that is not whole is ignored.
+   * Appends batches from the leader unmodified. An incomplete last batch is ignored.
    *
-   * @param records batches with offsets and epochs; they must begin at or past the log end (past it
-   *     only by what compaction has left out on the leader) and be in order
-   * @return Rejected with CORRUPT_MESSAGE for a damaged batch, OFFSET_OUT_OF_RANGE for one that
-   *     begins below the log end; the batches before it are in the log
-   * @throws LogFailedException when the file system refuses; the log is as it was
+   * @param records batches in offset order, with offsets and epochs assigned. They must start at
+   *     the log end offset, or after it if compaction has left a gap on the leader.
+   * @return a rejection with CORRUPT_MESSAGE for a corrupt batch, or with OFFSET_OUT_OF_RANGE for a
+   *     batch that starts below the log end offset; the preceding batches have been appended
+   * @throws LogFailedException if the write fails; the log is unchanged
    */
   @Override
   public AppendOutcome appendAsFollower(MemoryRecords records, long nowMs) {
     return appender().appendAsFollower(records, nowMs);
   }
 
-  /** Ends the active segment, unless it is empty, and begins a new one at the log end. */
+  /** Rolls a new segment at the log end offset, unless the active segment is empty. */
   public void roll(long nowMs) {
     appender().roll(nowMs);
   }
 
   /**
-   * Ends the active segment when its first record is older than {@code max.compaction.lag.ms}, even
-   * if nothing is appended any more; on a full disk it is left for later.
+   * Rolls the active segment if its first record is older than {@code max.compaction.lag.ms}, even
+   * if the log is idle. On a full disk, the roll is postponed.
    */
   void rollForCompaction(long nowMs) {
     Segment active = log.segments.active();
@@ -298,15 +305,16 @@ public final class PartitionLog implements ReplicatedLog {
         throw e;
       }
     } catch (IOException e) {
-      throw LogFailedException.of(log.directory, "looking at the age of its active segment", e);
+      throw LogFailedException.of(
+          log.directory, "reading the first timestamp of its active segment", e);
     }
   }
 
   // ---- flushing
 
   /**
-   * A flush that the owner has prepared, another thread may run, and the owner then completes.
-   * Without anything to do {@link #isEmpty()} is true.
+   * A flush that is prepared on the owner thread, run on any thread, and then completed on the
+   * owner thread. {@link #isEmpty()} returns true if there is nothing to flush.
    */
   public static final class PendingFlush {
     final @Nullable Segment unsealed;
@@ -332,12 +340,12 @@ public final class PartitionLog implements ReplicatedLog {
       return flushed.isEmpty();
     }
 
-    /** Everything below is on disk once the flush is complete. */
+    /** Returns the offset below which all records are durable once this flush completes. */
     public long offset() {
       return offset;
     }
 
-    /** Forces the files; blocks for as long as the disk takes. From any thread. */
+    /** Syncs the files, blocking until the disk is done. May be called from any thread. */
     public void run() {
       try {
         for (Segment segment : flushed) {
@@ -353,22 +361,22 @@ public final class PartitionLog implements ReplicatedLog {
   }
 
   /**
-   * Prepares to bring everything below an offset to disk.
+   * Prepares a flush of all records below an offset.
    *
-   * @param upToOffset exclusive; at most the log end offset counts
+   * @param upToOffset the exclusive upper bound, which is capped at the log end offset
    */
   public PendingFlush prepareFlush(long upToOffset) {
     return LogFlusher.prepare(log, upToOffset);
   }
 
-  /** Moves the recovery point after a prepared flush has run. */
+  /** Advances the recovery point after a prepared flush has run. */
   public void completeFlush(PendingFlush flush) {
     if (flush.log == log) {
       LogFlusher.complete(log, flush);
     }
   }
 
-  /** Brings everything below an offset to disk before it returns. */
+  /** Flushes all records below an offset synchronously. */
   public void flush(long upToOffset) {
     PendingFlush flush = prepareFlush(upToOffset);
     if (!flush.isEmpty()) {
@@ -377,14 +385,14 @@ public final class PartitionLog implements ReplicatedLog {
     }
   }
 
-  // ---- taking away
+  // ---- retention and truncation
 
   /**
-   * Deletes the oldest segments that the topic's settings no longer want, or that lie before the
-   * log start offset; never one that reaches past the high watermark. When the active segment
-   * itself is due, it is rolled first.
+   * Deletes the oldest segments that exceed the topic's retention limits or are below the log start
+   * offset. A segment that extends past the high watermark is never deleted. If the active segment
+   * is eligible, it is rolled first.
    *
-   * @return segments deleted
+   * @return the number of segments deleted
    */
   public int enforceRetention(long nowMs, long highWatermark) {
     deleteExpiredFiles(nowMs);
@@ -411,7 +419,7 @@ public final class PartitionLog implements ReplicatedLog {
     }
   }
 
-  /** False on a full disk: what is older than the active segment can go all the same. */
+  /** Returns false if the disk is full. The older segments can still be deleted in that case. */
   private boolean rollForRetention(long nowMs) {
     try {
       roll(nowMs);
@@ -425,15 +433,16 @@ public final class PartitionLog implements ReplicatedLog {
   }
 
   /**
-   * Makes a later offset the first that can be read; a lower one than it is changes nothing.
+   * Advances the log start offset. Has no effect if the offset is not higher than the current one.
    *
-   * @param offset at most the log end offset; the caller keeps it at or below the high watermark
+   * @param offset at most the log end offset; the caller must keep it at or below the high
+   *     watermark
    */
   @Override
   public void advanceLogStartOffset(long offset) {
     if (offset > log.logEndOffset) {
       throw new IllegalArgumentException(
-          "log start offset " + offset + " past the end of the log at " + log.logEndOffset);
+          "log start offset " + offset + " is beyond the log end offset " + log.logEndOffset);
     }
     if (offset > log.logStartOffset) {
       log.moveLogStart(offset);
@@ -442,18 +451,18 @@ public final class PartitionLog implements ReplicatedLog {
   }
 
   /**
-   * Takes back everything from an offset on.
+   * Removes all records at and after an offset.
    *
-   * @param offset the new log end offset; when it lies within a batch, that batch goes as a whole,
-   *     but the end never lies before the log start offset
-   * @return the log end offset now
+   * @param offset the new log end offset. If it is inside a batch, the whole batch is removed, but
+   *     the log end offset never drops below the log start offset.
+   * @return the resulting log end offset
    */
   @Override
   public long truncateTo(long offset) {
     return LogTruncation.truncateTo(log, offset);
   }
 
-  /** Drops everything and begins anew, empty, at an offset. */
+  /** Deletes all records and restarts the empty log at an offset. */
   @Override
   public void truncateFullyAndStartAt(long offset) {
     LogTruncation.startAnew(log, offset);
@@ -493,40 +502,42 @@ public final class PartitionLog implements ReplicatedLog {
     return !moving && !log.compaction.isPartial(log.logEndOffset);
   }
 
-  /** The segments as compaction plans with them, the active one last. */
+  /** Returns the segments for compaction planning, with the active segment last. */
   List<CompactionSource> compactionSources() {
     return SegmentReplacement.sources(log);
   }
 
-  /** The last batch of every producer, for compaction. */
+  /** Returns the last batch of every producer, which compaction must retain. */
   Map<Long, ProducerStates.LastBatch> lastBatches() {
     return log.producers.lastBatches();
   }
 
   /**
-   * Puts a compacted segment, finished as {@code .cleaned} files, in the place of the segments it
-   * was made from. Safe to kill at any step: opening the log finishes or undoes it.
+   * Replaces segments with their compacted version, which must be complete as {@code .cleaned}
+   * files. This is crash-safe: opening the log completes or rolls back the replacement.
    *
-   * @param baseOffsets of the old segments, ascending, all sealed; the first is the new one's too
-   * @param directory of the log when they were compacted: where the files are
-   * @param endOffset exclusive end of what the new segment stands for
-   * @return false when the log no longer has exactly these segments; nothing was changed
+   * @param directory the log's directory at the time of compaction, which holds the files
+   * @param baseOffsets the ascending base offsets of the old, sealed segments; the new segment has
+   *     the first
+   * @param endOffset the exclusive end of the range that the new segment covers
+   * @return false if the log no longer has exactly these segments, in which case it is unchanged
    */
   boolean replaceSegments(Path directory, List<Long> baseOffsets, long endOffset, long nowMs) {
     return log.directory.equals(directory)
         && SegmentReplacement.replace(log, baseOffsets, endOffset, nowMs);
   }
 
-  /** Deletes the files that left the log more than {@code file.delete.delay.ms} ago. */
+  /**
+   * Deletes the files that were removed from the log more than {@code file.delete.delay.ms} ago.
+   */
   public void deleteExpiredFiles(long nowMs) {
     takeExpiredFiles(nowMs).run();
   }
 
   /**
-   * Takes the files that left the log more than {@code file.delete.delay.ms} ago out of the owner's
-   * hands.
+   * Hands over the files that were removed from the log more than {@code file.delete.delay.ms} ago.
    *
-   * @return deletes them; for any one thread, as large files take their time
+   * @return a task that deletes them; it may run on another thread, as deleting large files is slow
    */
   public Runnable takeExpiredFiles(long nowMs) {
     List<Segment> taken = log.segments.takeExpired(nowMs);
@@ -542,7 +553,9 @@ public final class PartitionLog implements ReplicatedLog {
     };
   }
 
-  /** Wall-clock time at which the next files have waited long enough; empty when none wait. */
+  /**
+   * Returns the wall-clock time at which the next files can be deleted, or empty if there are none.
+   */
   public OptionalLong nextExpiryMs() {
     return log.segments.nextExpiryMs();
   }
@@ -554,14 +567,14 @@ public final class PartitionLog implements ReplicatedLog {
     moving = isMoving;
   }
 
-  /** How often something has been taken back from the end, since the log was opened. */
+  /** Returns the number of truncations since the log was opened. */
   int truncations() {
     return log.truncations;
   }
 
   /**
-   * Knows the producers that another log knows, which ends where this one does: also those whose
-   * batches have been deleted from its start, and more than the last batch of each.
+   * Adopts the producer state of another log with the same end offset. That state also covers
+   * producers whose batches have been deleted, and more than the last batch of each producer.
    */
   void adoptProducers(PartitionLog other) {
     try {
@@ -573,11 +586,11 @@ public final class PartitionLog implements ReplicatedLog {
   }
 
   /**
-   * Goes on with the files of another log, which holds the same and has no other owner. Nothing of
-   * the old ones is written any more.
+   * Switches to the files of another log, which must have the same content and no other owner. The
+   * old files are no longer written.
    *
-   * @param highWatermark exclusive
-   * @return the old files; whoever reads from an older view goes on until they are deleted
+   * @param highWatermark the high watermark (exclusive)
+   * @return the old files, which remain readable through older views until they are deleted
    */
   LeftBehind switchTo(PartitionLog other, long highWatermark) {
     LogState old = log;
@@ -592,7 +605,9 @@ public final class PartitionLog implements ReplicatedLog {
     return new LeftBehind(old);
   }
 
-  /** The files of a log that goes on elsewhere. One thread at a time, any. */
+  /**
+   * The old files of a log that has moved. Any thread may use this class, but only one at a time.
+   */
   public static final class LeftBehind {
     private final LogState old;
 
@@ -600,12 +615,12 @@ public final class PartitionLog implements ReplicatedLog {
       this.old = old;
     }
 
-    /** Wall-clock time, in milliseconds, for which readers of older views may need the files. */
+    /** Returns how long readers of older views may still need the files, in milliseconds. */
     public long delayMs() {
       return old.config.fileDeleteDelayMs();
     }
 
-    /** Gives the directory the name that marks a deleted log's: a crash does not bring it back. */
+    /** Durably renames the directory to mark it for deletion, so that a crash cannot restore it. */
     public void setAside() {
       rename(old);
       forceParent(old);
@@ -620,9 +635,9 @@ public final class PartitionLog implements ReplicatedLog {
     }
   }
 
-  // ---- the end
+  // ---- closing, deletion and verification
 
-  /** Brings everything to disk and closes the files; the log cannot be used afterwards. */
+  /** Flushes the log and closes its files. The log cannot be used afterwards. */
   public void close() {
     try {
       if (appender != null) {
@@ -636,7 +651,7 @@ public final class PartitionLog implements ReplicatedLog {
       for (Segment segment : log.segments.array()) {
         segment.close();
       }
-      if (log.logEndOffset > 0) { // of an empty log there is nothing to lose
+      if (log.logEndOffset > 0) { // An empty log has no data to lose.
         log.forceDirectory();
       }
     } catch (IOException e) {
@@ -644,14 +659,14 @@ public final class PartitionLog implements ReplicatedLog {
     }
   }
 
-  /** Leaves the files as they are, for a log that is going to be opened over them. */
+  /** Stops writing to the files and leaves them unchanged, so that the log can be reopened. */
   public void abandon() {
     for (Segment segment : log.segments.array()) {
       segment.retire();
     }
   }
 
-  /** Closes the files as they are, of a log that nobody has read from or written to. */
+  /** Closes the files without flushing. The log must not have been read or written. */
   public void discard() {
     try {
       log.segments.closeQuietly();
@@ -661,9 +676,9 @@ public final class PartitionLog implements ReplicatedLog {
   }
 
   /**
-   * Gives the directory the name that marks a deleted topic's, so that a crash does not bring it
-   * back; one of the machine may until {@link LogDirectory#force}. Nothing can be appended
-   * afterwards; readers go on until {@link #delete()}.
+   * Renames the directory to mark it for deletion, so that a process crash cannot restore it. A
+   * machine crash can until {@link LogDirectory#force} is called. Appends are no longer possible,
+   * but reads continue to work until {@link #delete()}.
    */
   public void renameForDeletion() {
     rename(log);
@@ -684,11 +699,11 @@ public final class PartitionLog implements ReplicatedLog {
     try {
       AtomicFileWriter.syncDirectory(log.directory.toAbsolutePath().getParent());
     } catch (IOException e) {
-      throw LogFailedException.of(log.directory, "bringing its name to disk", e);
+      throw LogFailedException.of(log.directory, "syncing its parent directory", e);
     }
   }
 
-  /** Closes the files and deletes the directory with all it holds. */
+  /** Closes the files and deletes the directory recursively. */
   public void delete() {
     delete(log);
   }
@@ -703,7 +718,8 @@ public final class PartitionLog implements ReplicatedLog {
   }
 
   /**
-   * What is wrong with the batch that holds an offset, or with finding it; empty when nothing is.
+   * Validates the batch that contains an offset. Returns a description of the problem if the batch
+   * is corrupt or cannot be located, and empty otherwise.
    */
   public Optional<String> faultAt(long offset) {
     PublishedView current = log.view;
@@ -727,9 +743,9 @@ public final class PartitionLog implements ReplicatedLog {
   }
 
   /**
-   * Reads everything and checks every batch.
+   * Reads the whole log and validates every batch.
    *
-   * @return what is wrong with the first bad batch, or empty
+   * @return a description of the first invalid batch, or empty if all are valid
    */
   public Optional<String> verify() {
     try {

@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.util.Optional;
 import org.apache.kafka.common.Uuid;
 
-/** Kafka's {@code partition.metadata}: which topic, by id, a directory belongs to (KIP-516). */
+/** Kafka's {@code partition.metadata} file, which stores the topic ID of a log (KIP-516). */
 public final class PartitionMetadataFile {
 
   public static final String NAME = "partition.metadata";
@@ -15,7 +15,7 @@ public final class PartitionMetadataFile {
 
   private PartitionMetadataFile() {}
 
-  /** The topic id; empty without the file, and when it is {@linkplain #isTorn torn}. */
+  /** Returns the topic ID, or empty if the file is missing or {@linkplain #isTorn torn}. */
   public static Optional<Uuid> read(Path directory) throws IOException {
     Path file = directory.resolve(NAME);
     if (!Files.exists(file)) {
@@ -30,14 +30,14 @@ public final class PartitionMetadataFile {
         try {
           return Optional.of(Uuid.fromString(line.substring(TOPIC_ID.length()).trim()));
         } catch (IllegalArgumentException e) {
-          throw new IOException(file + " has a topic id that cannot be read", e);
+          throw new IOException(file + " contains a malformed topic id", e);
         }
       }
     }
-    throw new IOException(file + " names no topic id");
+    throw new IOException(file + " contains no topic id");
   }
 
-  /** Whether the file has its name but not its text: what a machine that stops leaves of it. */
+  /** Returns whether the file exists but has no content, which can result from a machine crash. */
   static boolean isTorn(Path directory) throws IOException {
     Path file = directory.resolve(NAME);
     return Files.exists(file) && isBlank(Files.readString(file));
@@ -48,8 +48,8 @@ public final class PartitionMetadataFile {
   }
 
   /**
-   * Writes the file without waiting for the disk: forcing one file for each of some thousand new
-   * partitions takes longer than all the rest. The first flush of the log does.
+   * Writes the file without syncing it, because a sync per partition would dominate the time to
+   * create thousands of partitions. The first flush of the log syncs the file.
    */
   static void write(Path directory, Uuid topicId) throws IOException {
     Files.writeString(directory.resolve(NAME), "version: 0\n" + TOPIC_ID + topicId);

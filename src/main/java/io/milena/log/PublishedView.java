@@ -23,9 +23,9 @@ import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The view that {@link PartitionLog} publishes: the segments (an array shared between views while
- * it does not change) and how much of the active one is written and indexed. The array is in offset
- * order, the active segment last; never empty, never changed.
+ * The view that {@link PartitionLog} publishes. It consists of the segments and of how much of the
+ * active segment is written and indexed. The segment array is in offset order with the active
+ * segment last. It is never empty or modified, and views share it until the segments change.
  */
 final class PublishedView implements LogView {
 
@@ -75,7 +75,7 @@ final class PublishedView implements LogView {
     return logEndOffset;
   }
 
-  /** The segments, which the caller must not change. */
+  /** Returns the segments. The caller must not modify the array. */
   Segment[] segments() {
     return segments;
   }
@@ -139,7 +139,7 @@ final class PublishedView implements LogView {
       int wanted = wholeFirstBatch ? Math.max(maxBytes, first.header().sizeBytes()) : maxBytes;
       int size = Math.min(available, wanted);
       if (size == available) {
-        // The next read will most likely go on from here.
+        // The next read will most likely continue from here.
         reader.segment().hints().add(Math.min(bound, endOffset(i)), limit);
       }
       if (budget != null && i < segments.length - 1 && size >= first.header().sizeBytes()) {
@@ -174,7 +174,10 @@ final class PublishedView implements LogView {
     return Math.max(1, bytes);
   }
 
-  /** Position of an offset from what is in memory: the nearest hint or index entry below it. */
+  /**
+   * Estimates the file position of an offset without I/O, from the nearest lower hint or index
+   * entry.
+   */
   private int estimate(int i, long offset) {
     Segment segment = segments[i];
     SegmentIndex offsets = offsetsInHeap(i);
@@ -222,7 +225,7 @@ final class PublishedView implements LogView {
     SegmentReader first = reader(floor(from));
     SegmentReader.Located cut = first.find(from);
     if (cut != null && cut.header().baseOffset() < from) {
-      // The log begins within this batch: its header speaks of records that are gone.
+      // The log starts inside this batch, so its header also covers deleted records.
       if (cut.header().lastOffset() < bound) {
         inFirst = newestRecord(first, cut);
       }
@@ -302,7 +305,7 @@ final class PublishedView implements LogView {
     if (first == null || first.positionBytes() >= limit) {
       return Optional.empty(); // Compaction or DeleteRecords left nothing to read.
     }
-    // What was deleted (DeleteRecords) is not read any more, though the file still has it.
+    // Skip records that DeleteRecords has removed but that are still in the file.
     int start = segment.baseOffset() >= logStartOffset ? 0 : first.positionBytes();
     return Optional.of(part(i, first, start, limit, Math.min(bound, endOffset(i))));
   }
@@ -387,7 +390,9 @@ final class PublishedView implements LogView {
     return found;
   }
 
-  /** The last segment that begins at or before an offset; the first for anything below all. */
+  /**
+   * Returns the index of the last segment that starts at or before an offset, or 0 if none does.
+   */
   int floor(long offset) {
     int last = segments.length - 1;
     if (segments[last].baseOffset() <= offset) {
@@ -418,7 +423,7 @@ final class PublishedView implements LogView {
     return i == segments.length - 1 ? activeSizeBytes : segments[i].sizeBytes();
   }
 
-  /** Exclusive end of the offsets of a segment. */
+  /** Returns the exclusive end offset of a segment. */
   private long endOffset(int i) {
     return i == segments.length - 1 ? logEndOffset : segments[i + 1].baseOffset();
   }

@@ -7,21 +7,21 @@ import java.util.OptionalLong;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 
 /**
- * What replication needs of a log: {@link PartitionLog}, or a model of it in a simulation. Only the
- * log's owner calls it.
+ * The log operations that replication needs, implemented by {@link PartitionLog} and by a model in
+ * simulations. Only the log's owner thread may call these methods.
  */
 public interface ReplicatedLog {
 
-  /** The newest view. */
+  /** Returns the latest view. */
   LogView view();
 
-  /** First offset that can be read. */
+  /** Returns the first offset that can be read. */
   long logStartOffset();
 
-  /** Next offset to assign. */
+  /** Returns the next offset to assign. */
   long logEndOffset();
 
-  /** Everything below is on disk. */
+  /** Returns the offset below which all records are flushed. */
   long recoveryPoint();
 
   /**
@@ -33,10 +33,10 @@ public interface ReplicatedLog {
     return logEndOffset();
   }
 
-  /** First offset of the first transaction that is open or not replicated yet (LSO). */
+  /** Returns the first offset of the earliest open or not yet replicated transaction (the LSO). */
   OptionalLong firstUnstableOffset();
 
-  /** Transactions whose end lies below are stable from now on. */
+  /** Marks the transactions that ended below the high watermark as stable. */
   void onHighWatermark(long highWatermark);
 
   /** See {@link PartitionLog#appendAsFollower}. */

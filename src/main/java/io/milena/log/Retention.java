@@ -4,16 +4,16 @@ import io.milena.log.batch.LogConfig;
 import io.milena.log.segment.Segment;
 import java.io.IOException;
 
-/** Which segments a topic's retention settings no longer want: Kafka's rules. */
+/** Determines which segments exceed a topic's retention limits, following Kafka's rules. */
 public final class Retention {
 
   private Retention() {}
 
   /**
-   * How many of the oldest segments to delete. All of them, the active one included, when each is
-   * due; an empty active segment never is.
+   * Returns how many of the oldest segments to delete. This can include the active segment, unless
+   * it is empty.
    *
-   * @param highWatermark no segment with offsets at or past it is deleted
+   * @param highWatermark segments with offsets at or above this offset are never deleted
    */
   static int deletable(PublishedView view, LogConfig config, long nowMs, long highWatermark)
       throws IOException {

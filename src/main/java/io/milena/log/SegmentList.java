@@ -11,17 +11,18 @@ import java.util.OptionalLong;
 import java.util.stream.Stream;
 
 /**
- * The segments of a log in offset order, the active one last, and those that have left the log but
- * keep their files for readers of older views. Never empty. One thread, the log's owner.
+ * The segments of a log in offset order, with the active segment last. The list is never empty. It
+ * also tracks removed segments whose files are retained for readers of older views. Confined to the
+ * log's owner thread.
  */
 final class SegmentList {
 
   private record Expiring(Segment segment, long deadlineMs) {}
 
-  /** In the order of their deadlines, but for those without one, which come as they come. */
+  /** Removed segments in deadline order. Those without a deadline are queued in arrival order. */
   private final ArrayDeque<Expiring> expiring = new ArrayDeque<>(0);
 
-  /** Replaced, never changed: views share it. */
+  /** Copied on write, because views share the array. */
   private Segment[] segments;
 
   private long sealedBytes;
@@ -31,12 +32,12 @@ final class SegmentList {
     this.sealedBytes = sum(segments);
   }
 
-  /** The segments, which the caller must not change. */
+  /** Returns the segments. The caller must not modify the array. */
   Segment[] array() {
     return segments;
   }
 
-  /** The segment that is appended to. */
+  /** Returns the segment that receives appends. */
   Segment active() {
     return segments[segments.length - 1];
   }
@@ -49,7 +50,7 @@ final class SegmentList {
     return segments[index];
   }
 
-  /** Bytes in all segments but the active one. */
+  /** Returns the total size of all segments except the active one. */
   long sealedBytes() {
     return sealedBytes;
   }
@@ -58,7 +59,7 @@ final class SegmentList {
     return Stream.of(segments).map(Segment::baseOffset).toList();
   }
 
-  /** Seals the active segment and goes on with a new one. */
+  /** Seals the active segment and makes the given segment active. */
   void roll(Segment next) throws IOException {
     active().seal();
     sealedBytes += active().sizeBytes();
@@ -67,7 +68,7 @@ final class SegmentList {
     segments = grown;
   }
 
-  /** Takes some out, from one index to another, exclusive; they still have their files. */
+  /** Removes the segments in an index range (end exclusive) without deleting their files. */
   List<Segment> remove(int from, int to) {
     List<Segment> kept = new ArrayList<>(List.of(segments));
     List<Segment> removed = new ArrayList<>(kept.subList(from, to));
@@ -76,7 +77,7 @@ final class SegmentList {
     return removed;
   }
 
-  /** Puts one segment in the place of some. */
+  /** Replaces the segments in an index range (end exclusive) with one segment. */
   void replace(int from, int to, Segment segment) {
     List<Segment> next = new ArrayList<>(List.of(segments));
     next.subList(from, to).clear();
@@ -84,7 +85,7 @@ final class SegmentList {
     replaceAll(next);
   }
 
-  /** Begins anew with one segment. */
+  /** Replaces all segments with the given one. */
   void restart(Segment first) {
     replaceAll(List.of(first));
   }
@@ -103,16 +104,18 @@ final class SegmentList {
   }
 
   /**
-   * Marks the files of a segment that leaves the log as deleted.
+   * Marks the files of a removed segment for deletion.
    *
-   * @param deadlineMs wall-clock time until which readers may go on with them
+   * @param deadlineMs the wall-clock time until which readers may use the files
    */
   void expire(Segment segment, long deadlineMs) throws IOException {
     segment.rename(LogFiles.DELETED);
     expiring.add(new Expiring(segment, deadlineMs));
   }
 
-  /** Takes out those whose deadline has come, to be disposed of. */
+  /**
+   * Removes and returns the segments whose deadline has passed. The caller must dispose of them.
+   */
   List<Segment> takeExpired(long nowMs) {
     List<Segment> taken = new ArrayList<>();
     while (!expiring.isEmpty() && expiring.peek().deadlineMs() <= nowMs) {
@@ -121,13 +124,13 @@ final class SegmentList {
     return taken;
   }
 
-  /** The next deadline; empty when nothing waits. */
+  /** Returns the next deletion deadline, or empty if no deletion is pending. */
   OptionalLong nextExpiryMs() {
     Expiring next = expiring.peek();
     return next == null ? OptionalLong.empty() : OptionalLong.of(next.deadlineMs());
   }
 
-  /** Closes every file, also of those that have left. */
+  /** Closes all files, including those of removed segments. */
   void closeQuietly() throws IOException {
     for (Segment segment : segments) {
       segment.closeQuietly();

@@ -8,12 +8,12 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What compaction sees of a log, and how it puts its result into it. */
+/** Describes a log's segments to compaction, and swaps the compacted segments into the log. */
 final class SegmentReplacement {
 
   private SegmentReplacement() {}
 
-  /** The segments as compaction plans with them, the active one last. */
+  /** Returns the segments for compaction planning, with the active segment last. */
   static List<CompactionSource> sources(LogState log) {
     try {
       List<CompactionSource> sources = new ArrayList<>(log.segments.count());
@@ -28,11 +28,11 @@ final class SegmentReplacement {
       }
       return sources;
     } catch (IOException e) {
-      throw LogFailedException.of(log.directory, "looking for what to compact", e);
+      throw LogFailedException.of(log.directory, "listing the segments to compact", e);
     }
   }
 
-  /** {@link PartitionLog#replaceSegments}. */
+  /** See {@link PartitionLog#replaceSegments}. */
   static boolean replace(LogState log, List<Long> baseOffsets, long endOffset, long nowMs) {
     List<Long> present = log.segments.baseOffsets();
     int from = present.indexOf(baseOffsets.getFirst());
@@ -57,7 +57,7 @@ final class SegmentReplacement {
       log.publish();
       return true;
     } catch (IOException e) {
-      throw LogFailedException.of(log.directory, "replacing segments by a compacted one", e);
+      throw LogFailedException.of(log.directory, "replacing segments with a compacted one", e);
     }
   }
 }

@@ -1,7 +1,7 @@
 /**
- * The log of a partition: append, read, roll, retain, truncate, move. {@link
- * io.milena.log.PartitionLog} is the way in; the packages below it know nothing of it, except
- * {@code check}.
+ * The partition log, with appends, reads, segment rolling, retention, truncation and moves between
+ * disks. {@link io.milena.log.PartitionLog} is the entry point. The only subpackage that depends on
+ * this package is {@code check}.
  */
 @NullMarked
 package io.milena.log;

@@ -9,10 +9,10 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Appends that are in the leader's log and wait to be kept well enough to be acknowledged: those
- * with acks=all for the high watermark, the others (with {@code fsync} only) for this node's own
- * flush. Bounded by what the network layer admits: every waiting append holds a request buffer of
- * its budget.
+ * The appends that are in the leader's log but not yet durable enough to be acknowledged. Appends
+ * with acks=all wait for the high watermark. The others wait only with {@code fsync} durability,
+ * for this node's flush. The network layer bounds their number, because each pending append holds a
+ * request buffer from its budget.
  */
 final class Acknowledgements {
 
@@ -24,10 +24,10 @@ final class Acknowledgements {
 
   private static final long NEVER_NANOS = TimeUnit.DAYS.toNanos(36_525);
 
-  /** What replicas share to which nobody has written; never added to. */
+  /** The shared empty queue of replicas that were never written to. It is never modified. */
   private static final ArrayDeque<Waiting> NONE = new ArrayDeque<>(0);
 
-  /** In offset order but for duplicates, which wait their turn. */
+  /** In offset order, except for duplicates, which wait behind the entries ahead of them. */
   private ArrayDeque<Waiting> forHighWatermark = NONE;
 
   private ArrayDeque<Waiting> forFlush = NONE;
@@ -37,10 +37,11 @@ final class Acknowledgements {
   }
 
   /**
-   * Adds one.
+   * Adds a pending append.
    *
-   * @param endOffset exclusive end of what it appended
-   * @param everyReplica whether it waits for the high watermark, or for this node only
+   * @param endOffset the exclusive end offset of the append
+   * @param everyReplica true to wait for the high watermark, false to wait only for this node's
+   *     flush
    */
   void add(
       long endOffset,
@@ -56,7 +57,7 @@ final class Acknowledgements {
     }
   }
 
-  // Whether it is the shared one is what matters.
+  // The identity comparison detects the shared empty queue.
   @SuppressWarnings("ReferenceEquality")
   private static ArrayDeque<Waiting> with(ArrayDeque<Waiting> queue, Waiting waiting) {
     ArrayDeque<Waiting> own = queue == NONE ? new ArrayDeque<>() : queue;
@@ -64,7 +65,7 @@ final class Acknowledgements {
     return own;
   }
 
-  /** Acknowledges everything that ends at or below what it waits for (exclusive ends). */
+  /** Acknowledges the appends that end at or below the exclusive offset that they wait for. */
   void acknowledge(long highWatermark, long keptEndOffset) {
     acknowledge(forHighWatermark, highWatermark);
     acknowledge(forFlush, keptEndOffset);
@@ -77,7 +78,7 @@ final class Acknowledgements {
     }
   }
 
-  /** Gives up on those whose time has come; their records stay in the log. */
+  /** Times out the appends whose deadline has passed. Their records remain in the log. */
   void expire(long nowNanos) {
     expire(forHighWatermark, nowNanos);
     expire(forFlush, nowNanos);
@@ -93,12 +94,16 @@ final class Acknowledgements {
           .complete(
               new AppendOutcome.Rejected(
                   Errors.REQUEST_TIMED_OUT,
-                  "the batch is in the leader's log, but not on every in-sync replica in time"));
+                  "the batch is in the leader's log, but was not replicated to all in-sync"
+                      + " replicas in time"));
       return true;
     });
   }
 
-  /** Time to the earliest deadline, negative once it has passed; a century when nobody waits. */
+  /**
+   * Returns the time to the earliest deadline, which may be negative, or a century if there is
+   * none.
+   */
   long nanosToDeadline(long nowNanos) {
     long shortest = NEVER_NANOS;
     for (Waiting waiting : forHighWatermark) {
@@ -110,7 +115,7 @@ final class Acknowledgements {
     return shortest;
   }
 
-  /** Hands all of them over to somebody else, who answers them. */
+  /** Removes and returns all pending replies, which the caller must complete. */
   List<CompletableFuture<AppendOutcome>> takeAll() {
     List<CompletableFuture<AppendOutcome>> replies =
         Stream.of(forHighWatermark, forFlush)
@@ -122,12 +127,12 @@ final class Acknowledgements {
     return replies;
   }
 
-  /** Gives up on those that wait for other replicas. */
+  /** Fails the appends that wait for other replicas. */
   void failThoseForEveryReplica(Errors error, String message) {
     fail(forHighWatermark, error, message);
   }
 
-  /** Gives up on all of them. */
+  /** Fails all pending appends. */
   void fail(Errors error, String message) {
     fail(forHighWatermark, error, message);
     fail(forFlush, error, message);

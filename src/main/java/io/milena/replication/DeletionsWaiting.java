@@ -4,8 +4,9 @@ import java.util.ArrayDeque;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * DeleteRecords that wait until every in-sync replica has moved its log start offset. Who asked
- * gives up by itself; what it leaves behind goes with the next that completes.
+ * The DeleteRecords requests that wait until every in-sync replica has advanced its log start
+ * offset. Callers enforce their own timeouts, and abandoned entries are removed by the next
+ * completion.
  */
 final class DeletionsWaiting {
 
@@ -21,7 +22,7 @@ final class DeletionsWaiting {
     queue.add(new Waiting(offset, reply));
   }
 
-  /** Answers those at or below the smallest log start offset of the in-sync replicas. */
+  /** Completes the requests at or below the smallest log start offset of the in-sync replicas. */
   void complete(long lowWatermark) {
     queue.removeIf(waiting -> {
       if (waiting.offset() > lowWatermark) {

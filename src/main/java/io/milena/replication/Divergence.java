@@ -3,34 +3,36 @@ package io.milena.replication;
 import io.milena.log.segment.LogView;
 
 /**
- * Whether a follower's log agrees with its leader's up to the follower's end (KIP-101, KIP-279,
- * with the truncation embedded in the fetch as KIP-595 does it). Decided by the leader for each
- * fetch.
+ * Whether a follower's log matches the leader's up to the follower's log end offset (KIP-101,
+ * KIP-279). The leader checks this for each fetch, and as in KIP-595, the fetch response carries
+ * the truncation point.
  */
 public sealed interface Divergence {
 
-  /** It agrees: records from the position on may be sent, and the position counts. */
+  /**
+   * The logs match. Records may be sent from the fetch offset, and the position counts as progress.
+   */
   enum None implements Divergence {
     NONE
   }
 
-  /** It does not, or may not: the follower has to truncate and ask again. */
+  /** The logs may have diverged. The follower must truncate its log and fetch again. */
   record Diverging(DivergingEpoch epoch) implements Divergence {}
 
   /**
-   * It ends before the leader's log begins (OFFSET_OUT_OF_RANGE): the follower begins anew at the
-   * leader's log start offset.
+   * The follower's log ends before the leader's starts (OFFSET_OUT_OF_RANGE). The follower must
+   * restart its log at the leader's log start offset.
    */
   enum BelowLogStart implements Divergence {
     BELOW_LOG_START
   }
 
   /**
-   * Compares a position with the leader's log.
+   * Compares a follower's position with the leader's log.
    *
-   * @param leader view of the leader's log, taken from a view in which it leads
+   * @param leader the leader's log, taken from a replica view in which it is the leader
    * @param fetchOffset the follower's log end offset
-   * @param lastFetchedEpoch the newest epoch in the follower's log, or -1 when it has none
+   * @param lastFetchedEpoch the latest epoch in the follower's log, or -1 if it has none
    */
   static Divergence of(LogView leader, long fetchOffset, int lastFetchedEpoch) {
     if (fetchOffset < leader.logStartOffset()) {
@@ -49,8 +51,8 @@ public sealed interface Divergence {
   }
 
   /**
-   * The largest epoch in a log's history that is not above {@code epoch}, and where it ends; the
-   * log's end for every epoch from its newest on, and for an empty history.
+   * Returns the largest epoch in a log's history that is at most {@code epoch}, with its end
+   * offset. That is the log end offset for the latest or any later epoch, and for an empty history.
    */
   static DivergingEpoch endOfEpoch(LogView log, int epoch) {
     int latest = log.latestLeaderEpoch();

@@ -2,26 +2,26 @@ package io.milena.replication;
 
 import org.apache.kafka.common.protocol.Errors;
 
-/** What became of a leader's answer at a follower. */
+/** The result of applying a leader's fetch response to a follower. */
 public sealed interface FollowedAnswer {
 
-  /** Nothing is different. */
+  /** Nothing has changed. */
   enum Unchanged implements FollowedAnswer {
     UNCHANGED
   }
 
-  /** Log, high watermark or log start offset are different. */
+  /** The log, the high watermark or the log start offset has changed. */
   enum Followed implements FollowedAnswer {
     FOLLOWED
   }
 
   /**
-   * The log was cut back to where it can agree with the leader's.
+   * The log was truncated to the point up to which it may match the leader's.
    *
-   * @param fromOffset where it ended, exclusive
-   * @param toOffset where it ends
-   * @param highWatermark what it was before: above {@code toOffset} only where an unclean election
-   *     gave records up
+   * @param fromOffset the log end offset before the truncation
+   * @param toOffset the log end offset after the truncation
+   * @param highWatermark the previous high watermark, which only exceeds {@code toOffset} if an
+   *     unclean election lost records
    */
   record Truncated(long fromOffset, long toOffset, long highWatermark) implements FollowedAnswer {}
 
@@ -33,9 +33,10 @@ public sealed interface FollowedAnswer {
   record Rebuilding(long fromOffset) implements FollowedAnswer {}
 
   /**
-   * A batch was refused; those before it are in the log.
+   * A batch was rejected. The preceding batches have been appended.
    *
-   * @param error CORRUPT_MESSAGE, or another if the leader sent what was not asked for
+   * @param error CORRUPT_MESSAGE, or another error if the leader sent offsets that were not
+   *     requested
    */
   record Refused(Errors error, String message) implements FollowedAnswer {}
 }

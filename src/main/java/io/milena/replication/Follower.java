@@ -1,7 +1,8 @@
 package io.milena.replication;
 
 /**
- * What a leader knows of one follower in one leader epoch. Mutable; {@link LeaderProgress} owns it.
+ * The leader's state for one follower in one leader epoch. It is mutable and owned by {@link
+ * LeaderProgress}.
  */
 final class Follower {
 
@@ -13,16 +14,18 @@ final class Follower {
   long logEndOffset = UNKNOWN;
   long keptEndOffset = UNKNOWN;
 
-  /** In the ISR that the metadata group has committed. */
+  /** Whether the follower is in the ISR that the metadata quorum has committed. */
   boolean inSync;
 
-  /** Asked to be in sync: counts for the high watermark before it is (KIP-497). */
+  /**
+   * Whether the follower is joining the ISR and already counts for the high watermark (KIP-497).
+   */
   boolean joining;
 
-  /** Once it has been said that it caught up, or that it joined: not said again. */
+  /** Whether catching up or joining has been reported, so that it is not reported again. */
   boolean reported;
 
-  /** The newest time at which it is known to have kept all that the leader had. */
+  /** The latest time at which the follower is known to have stored all of the leader's records. */
   long caughtUpNanos;
 
   /**
@@ -43,12 +46,12 @@ final class Follower {
     this.fetchedNanos = nowNanos;
   }
 
-  /** Whether the high watermark waits for it. */
+  /** Returns whether the high watermark waits for this follower. */
   boolean counts() {
     return inSync || joining;
   }
 
-  /** Another life of its node: nothing that was known of the one before holds. */
+  /** Resets the state for a new incarnation of the follower's node. */
   void restart(long newNodeEpoch) {
     nodeEpoch = newNodeEpoch;
     joining = false;
@@ -60,8 +63,9 @@ final class Follower {
   }
 
   /**
-   * It has fetched. In one epoch of its leader and one life of its node a follower that agrees with
-   * the leader only grows, so what seems smaller has come late, over a connection of the past.
+   * Applies the position from a fetch. Within one leader epoch and node incarnation, the offsets of
+   * a follower that matches the leader only increase. A lower position is therefore a delayed
+   * request from an old connection.
    */
   void moveTo(FollowerPosition position, long leaderEndOffset) {
     logStartOffset = Math.max(logStartOffset, position.logStartOffset());
@@ -71,7 +75,7 @@ final class Follower {
     if (keptEndOffset >= leaderEndOffset) {
       caughtUpNanos = later(caughtUpNanos, position.nowNanos());
     } else if (leaderEndWhenFetched >= 0 && keptEndOffset >= leaderEndWhenFetched) {
-      // It has what the leader had at the fetch before this one.
+      // The follower has reached the leader's log end offset as of the previous fetch.
       caughtUpNanos = later(caughtUpNanos, fetchedNanos);
     }
     fetchedNanos = position.nowNanos();

@@ -1,20 +1,19 @@
 package io.milena.replication;
 
 /**
- * How far a follower's log reaches, as it says with each fetch. Only a position that {@link
- * Divergence} finds to agree with the leader's log, by a view of the leader in {@code leaderEpoch},
- * may be handed to {@link Replica#onFollowerPosition}: offsets of a log that has yet to be
- * truncated say nothing.
+ * The position that a follower reports with each fetch. It may only be passed to {@link
+ * Replica#onFollowerPosition} after {@link Divergence} has matched it against a view of the leader
+ * in {@code leaderEpoch}, because the offsets of a diverged log are meaningless.
  *
- * @param nodeId the follower
- * @param nodeEpoch of the follower's registration: a position of an earlier life of the node is
- *     ignored
- * @param leaderEpoch the epoch in which it follows
- * @param logStartOffset first offset in its log
- * @param logEndOffset exclusive end of its log
- * @param keptEndOffset exclusive end of what its durability mode counts as kept, at most {@code
- *     logEndOffset}: what it acknowledges
- * @param nowNanos monotonic time of the leader's node at which the position arrived
+ * @param nodeId the follower's node ID
+ * @param nodeEpoch the epoch of the follower's registration; positions from earlier incarnations of
+ *     the node are ignored
+ * @param leaderEpoch the leader epoch in which it follows
+ * @param logStartOffset the follower's log start offset
+ * @param logEndOffset the follower's log end offset
+ * @param keptEndOffset the exclusive end of the records that the follower acknowledges as durable
+ *     under its durability mode; at most {@code logEndOffset}
+ * @param nowNanos the monotonic time on the leader's node at which the position arrived
  */
 public record FollowerPosition(
     int nodeId,

@@ -8,33 +8,34 @@ import org.apache.kafka.common.TopicIdPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the in-sync replicas of the sets that this node leads: which replica shall join, which has
- * to leave, and what to propose to the metadata group. A replica is in sync with a <em>set</em>
- * only while it is with every partition in it. One thread at a time.
+ * Manages the ISRs of the replica sets that this node leads. It decides which replicas join or
+ * leave, and proposes the changes to the metadata quorum. A replica is only in sync with a
+ * <em>set</em> while it is in sync with every partition in it. This class is not thread-safe.
  *
- * <p>Expanding takes two steps (the maximal ISR of KIP-497, for a set). Once a replica has caught
- * up in every partition, all of them are asked to let their high watermark wait for it; only when
- * each has it below its high watermark is the larger ISR proposed. From the proposal on they must
- * go on waiting until an image shows that it was decided otherwise: a newer version of the set, or
- * the end of that life of the replica's node. An answer alone does not tell, because an earlier
- * copy of the question may still be on its way, and because what refused it may not be committed.
+ * <p>Expanding an ISR takes two steps, which apply the maximal ISR of KIP-497 to a set. First, once
+ * a replica has caught up in every partition, each partition starts counting it for its high
+ * watermark. Second, once the replica has reached the high watermark of each partition, the larger
+ * ISR is proposed. From then on, the partitions must keep counting the replica until a metadata
+ * image rules the proposal out, with a newer version of the set or the end of that node's
+ * incarnation. A rejection alone is not enough, because an earlier copy of the request may still be
+ * in flight, and because the rejection may be based on uncommitted state.
  *
- * <p>Shrinking needs no care: high watermarks wait for a replica until the image shows that it
- * left.
+ * <p>Shrinking needs no such protocol, because high watermarks wait for a replica until the image
+ * shows that it has left the ISR.
  */
 public final class InSyncKeeper {
 
-  /** What the keeper has others do. Called in the midst of the keeper's own calls. */
+  /** The actions that the manager triggers. They are called synchronously from its methods. */
   public interface Effects {
-    /** A partition's leader here shall wait for a replica, see {@link ReplicaCore#join}. */
+    /** Makes a partition's local leader count a replica; see {@link ReplicaCore#join}. */
     void join(TopicIdPartition partition, int leaderEpoch, int node, long nodeEpoch);
 
-    /** It shall not any more, see {@link ReplicaCore#withdraw}. */
+    /** Makes the leader stop counting a joining replica; see {@link ReplicaCore#withdraw}. */
     void withdraw(TopicIdPartition partition, int leaderEpoch, int node);
 
     /**
-     * The metadata group shall decide; {@link #onAnswer} is called when it has, or when it will not
-     * be known whether it did.
+     * Sends a proposal to the metadata quorum. {@link #onAnswer} must be called when the response
+     * arrives or the outcome can no longer be determined.
      */
     void propose(InSyncProposal proposal);
   }
@@ -46,9 +47,11 @@ public final class InSyncKeeper {
   private long nextNumber;
 
   /**
-   * @param pauseNanos how long to wait for a newer image after an answer, before asking again
-   * @param joiningMaxNanos how long partitions wait for a replica that does not come; the lag that
-   *     ends being in sync
+   * Creates a manager.
+   *
+   * @param pauseNanos how long to wait for a newer image after a response before proposing again
+   * @param joiningMaxNanos how long partitions wait for a joining replica, which equals the maximum
+   *     lag of an in-sync replica
    */
   public InSyncKeeper(Effects effects, long pauseNanos, long joiningMaxNanos) {
     this.effects = effects;
@@ -56,11 +59,11 @@ public final class InSyncKeeper {
     this.joiningMaxNanos = joiningMaxNanos;
   }
 
-  /** This node leads a set: for the first time, on, in another epoch, or with something changed. */
+  /** Applies the current state of a set that this node leads, whether it is new, changed or not. */
   public void onLed(LedSet set, long nowNanos) {
     SetInSync known = sets.get(set.id());
     if (known == null || known.set().leaderEpoch() != set.leaderEpoch()) {
-      // Replicas in a new epoch know of no joining in the last one.
+      // Joins do not carry over to a new leader epoch.
       known = new SetInSync(set);
       sets.put(set.id(), known);
     } else {
@@ -69,7 +72,7 @@ public final class InSyncKeeper {
     progress(known, nowNanos);
   }
 
-  /** This node does not lead a set any more. */
+  /** Removes a set that this node no longer leads. */
   public void onLost(int setId) {
     sets.remove(setId);
   }
@@ -114,8 +117,9 @@ public final class InSyncKeeper {
   }
 
   /**
-   * A proposal was accepted or refused, or its outcome is unknown. Whichever it is, the next image
-   * of the set decides what follows; without one in time, the proposal is made again.
+   * Handles the end of a proposal, whether it was accepted, rejected or has an unknown outcome. In
+   * each case the next image of the set determines what happens. If none arrives in time, the
+   * proposal is repeated.
    */
   public void onAnswer(InSyncProposal proposal, long nowNanos) {
     SetInSync set = sets.get(proposal.setId());
@@ -126,8 +130,8 @@ public final class InSyncKeeper {
   }
 
   /**
-   * To be called before the replicas are asked for a review: who lagged at the last one must be
-   * said to lag again.
+   * Starts a lag review, which must be done before the replicas are asked to review their
+   * followers. Followers that are still lagging must be reported again.
    */
   public void onReview(long nowNanos) {
     for (SetInSync set : sets.values()) {
@@ -136,12 +140,12 @@ public final class InSyncKeeper {
     }
   }
 
-  /** Goes on with what waited for its time. */
+  /** Performs the delayed actions that are due. */
   public void onTime(long nowNanos) {
     List.copyOf(sets.values()).forEach(set -> progress(set, nowNanos));
   }
 
-  /** How long until {@link #onTime} has something to do; a century when nothing waits. */
+  /** Returns the time until {@link #onTime} has work to do, or a century if nothing is pending. */
   public long nanosToNext(long nowNanos) {
     return sets.values().stream()
         .map(set -> set.nanosToNext(nowNanos, joiningMaxNanos))

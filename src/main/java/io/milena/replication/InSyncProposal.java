@@ -3,14 +3,14 @@ package io.milena.replication;
 import java.util.List;
 
 /**
- * Other in-sync replicas for a set, to be decided by the metadata group.
+ * A proposal to the metadata quorum to change the ISR of a replica set.
  *
- * @param number tells this node's proposals apart
- * @param setId which set
- * @param leaderEpoch in which this node leads it
- * @param partitionEpoch of the set as the proposal was made from
- * @param isr node ids, this node's among them
- * @param nodeEpochs the life of each of those nodes, in the order of {@code isr}
+ * @param number identifies the proposal among this node's proposals
+ * @param setId the ID of the replica set
+ * @param leaderEpoch the epoch in which this node leads the set
+ * @param partitionEpoch the version of the set on which the proposal is based
+ * @param isr the node IDs of the proposed ISR, including this node
+ * @param nodeEpochs the epoch of each of these nodes, in the order of {@code isr}
  */
 public record InSyncProposal(
     long number,

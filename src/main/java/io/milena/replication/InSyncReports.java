@@ -1,12 +1,12 @@
 package io.milena.replication;
 
 /**
- * Where a leading replica says how its followers do, for {@link InSyncKeeper}. Called by the
- * replica's own thread; must not block.
+ * Receives a leader's reports on its followers' progress, for {@link InSyncKeeper}. The methods are
+ * called on the replica's thread and must not block.
  */
 public interface InSyncReports {
 
-  /** Of a replica that nobody follows. */
+  /** A listener that ignores all reports, for a replica without followers. */
   InSyncReports NONE =
       new InSyncReports() {
         @Override
@@ -20,19 +20,17 @@ public interface InSyncReports {
       };
 
   /**
-   * A follower out of the ISR has reached the high watermark and the start of the leader's epoch;
-   * said once a life of its node.
+   * Reports that a follower outside the ISR has reached both the high watermark and the start of
+   * the leader's epoch. This is reported once per incarnation of its node.
    */
   void onCaughtUp(int leaderEpoch, int nodeId, long nodeEpoch);
 
   /**
-   * A follower that was asked to join has everything below the high watermark, and from now on the
-   * high watermark waits for it.
+   * Reports that a joining follower has all records below the high watermark, and that the high
+   * watermark now waits for it.
    */
   void onJoined(int leaderEpoch, int nodeId, long nodeEpoch);
 
-  /**
-   * A follower in the ISR has not had all that the leader has for too long; said at each review.
-   */
+  /** Reports that an ISR member has not caught up for too long. This is repeated at each review. */
   void onLagging(int leaderEpoch, int nodeId);
 }

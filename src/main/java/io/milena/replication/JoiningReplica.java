@@ -5,32 +5,32 @@ import java.util.Set;
 import org.apache.kafka.common.TopicIdPartition;
 
 /**
- * A replica of a set that is out of its ISR and fetches, in one life of its node. Mutable; {@link
- * SetInSync} owns it.
+ * The state of a replica that is fetching but outside its set's ISR, for one incarnation of its
+ * node. It is mutable and owned by {@link SetInSync}.
  */
 final class JoiningReplica {
 
   final int nodeId;
   final long nodeEpoch;
 
-  /** Partitions of the set that it has caught up with at some time. */
+  /** The partitions of the set in which the replica has caught up at some point. */
   final Set<TopicIdPartition> caughtUp = new HashSet<>();
 
-  /** Partitions whose high watermark waits for it, and below which it lacks nothing. */
+  /** The partitions in which the replica has reached the high watermark and counts for it. */
   final Set<TopicIdPartition> joined = new HashSet<>();
 
-  /** Every partition was asked to wait for it. */
+  /** Whether every partition has been asked to count the replica for its high watermark. */
   boolean joining;
 
   /**
-   * The metadata group was asked in the set's present partition epoch, and may say yes: whatever it
-   * answers, it may still get an earlier copy of the question.
+   * Whether the replica was proposed in the set's current partition epoch. Regardless of the
+   * response, the metadata quorum may still accept an earlier copy of the request.
    */
   boolean proposed;
 
   long joiningSinceNanos;
 
-  /** It took too long to join: not asked again before. */
+  /** The earliest time of the next attempt after a join has timed out. */
   long notBeforeNanos;
 
   boolean delayed;

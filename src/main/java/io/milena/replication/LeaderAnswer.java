@@ -6,22 +6,23 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a leader answers to a follower that fetched, see {@link Replica#onLeaderAnswer}. An answer
- * to another position or epoch than the follower has by now is dropped: it may come late or twice.
+ * A leader's response to a follower's fetch; see {@link Replica#onLeaderAnswer}. Responses can be
+ * delayed or duplicated, so the follower drops any that do not match its current position and
+ * epoch.
  *
- * @param leaderEpoch epoch in which the leader answers
- * @param fetchOffset the position that is answered: the follower's log end offset
- * @param lastFetchedEpoch the position's epoch: the newest in the follower's log, or -1
- * @param error NONE; OFFSET_OUT_OF_RANGE when the position lies before the leader's log start
- *     offset; with any other error the rest is not looked at and nothing is done
- * @param highWatermark the leader's, exclusive
- * @param logStartOffset the leader's first offset
- * @param diverging where the leader's log differs from the follower's, or null when it does not;
- *     there are no records with it
+ * @param leaderEpoch the leader's epoch
+ * @param fetchOffset the requested offset, which was the follower's log end offset
+ * @param lastFetchedEpoch the latest epoch in the follower's log at the time of the request, or -1
+ * @param error NONE, or OFFSET_OUT_OF_RANGE if the fetch offset is below the leader's log start
+ *     offset. A response with any other error is ignored.
+ * @param highWatermark the leader's high watermark (exclusive)
+ * @param logStartOffset the leader's log start offset
+ * @param diverging where the logs diverge, or null if they match; a diverging response has no
+ *     records
  * @param compaction which records the leader's log may lack; may be {@link CompactionState#NONE} if
- *     the position is not below its compacted offset
- * @param records whole batches from the position on, up to the leader's log end; a last batch that
- *     is cut off is ignored; empty when there is none
+ *     the fetch offset is not below its compacted offset
+ * @param records the batches from the fetch offset up to at most the leader's log end offset,
+ *     possibly none; a partial last batch is ignored
  */
 public record LeaderAnswer(
     int leaderEpoch,

@@ -5,18 +5,18 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the leader of a partition knows of its replicas in one leader epoch, and the high watermark
- * that follows from it: the smallest kept end offset among the in-sync replicas, never going
- * backwards.
+ * Tracks the progress of a partition's replicas during one leader epoch, and computes the high
+ * watermark. The high watermark is the smallest durable end offset among the in-sync replicas, and
+ * never decreases.
  *
- * <p>A replica that shall be in sync counts from the moment it is asked to join, until the metadata
- * group has said no (the maximal ISR of KIP-497): whether or not the group's word has come, the
- * high watermark never passes a replica that could be elected. For the same reason it stands still
- * while fewer than {@code min.insync.replicas} are in sync (KIP-966): those that left have all
- * below it.
+ * <p>A replica counts from the moment it starts joining the ISR until the metadata quorum has ruled
+ * it out (the maximal ISR of KIP-497). The high watermark therefore never passes a replica that
+ * could be elected, even if the quorum's decision has not arrived yet. For the same reason, it does
+ * not advance while the ISR is smaller than {@code min.insync.replicas} (KIP-966), so the replicas
+ * that left have all records below it.
  *
- * <p>Invariants: the high watermark is at most the leader's own kept end and at most that of every
- * replica that counts; one not yet heard of in this epoch holds it where it is.
+ * <p>Invariants: the high watermark does not exceed the durable end offset of the leader or of any
+ * replica that counts. It does not advance until each of them has fetched in this epoch.
  */
 public final class LeaderProgress {
 
@@ -33,10 +33,13 @@ public final class LeaderProgress {
   private long highWatermark;
 
   /**
-   * @param nodeId of the leader
-   * @param logEndOffset the leader's, exclusive: where its epoch begins
-   * @param keptEndOffset exclusive end of what its durability mode counts as kept
-   * @param highWatermark the high watermark that this replica knew before it led
+   * Starts tracking a new leader epoch.
+   *
+   * @param nodeId the leader's node ID
+   * @param logEndOffset the leader's log end offset, at which its epoch starts
+   * @param keptEndOffset the exclusive end of the records that are durable under its durability
+   *     mode
+   * @param highWatermark the high watermark that this replica knew before it became the leader
    */
   public LeaderProgress(
       int nodeId,
@@ -54,35 +57,35 @@ public final class LeaderProgress {
     this.reports = reports;
   }
 
-  /** Exclusive bound of what every in-sync replica has. */
+  /** Returns the exclusive end of the records that every in-sync replica has. */
   public long highWatermark() {
     return highWatermark;
   }
 
-  /** How many replicas the metadata group has in sync, the leader included. */
+  /** Returns the size of the committed ISR, including the leader. */
   public int inSyncCount() {
     return inSyncCount;
   }
 
-  /** How many must be, for acks=all and for the high watermark to move. */
+  /** Returns the ISR size that is required for acks=all and for the high watermark to advance. */
   public int minInSyncReplicas() {
     return Math.clamp(minInSyncReplicas, 1, Math.max(1, replicaCount));
   }
 
-  /** Too few replicas are in sync to commit anything. */
+  /** Returns whether too few replicas are in sync to commit records. */
   public boolean isUnderMinIsr() {
     return inSyncCount < minInSyncReplicas();
   }
 
   /**
-   * What the metadata group says of the set in this epoch. One that is in the ISR now is not
-   * joining any more; one that left it may catch up again.
+   * Applies the set's committed assignment and ISR in this epoch. A replica that entered the ISR is
+   * no longer joining, and one that left it may catch up again.
    *
-   * @param replicas assigned node ids
-   * @param inSyncReplicas node ids, the leader among them
-   * @param newMinInSyncReplicas {@code min.insync.replicas}; above the number of replicas it means
-   *     all
-   * @return true when the high watermark moved
+   * @param replicas the assigned node IDs
+   * @param inSyncReplicas the node IDs of the ISR, including the leader
+   * @param newMinInSyncReplicas the value of {@code min.insync.replicas}, which is capped at the
+   *     number of replicas
+   * @return true if the high watermark advanced
    */
   public boolean onReplicas(
       List<Integer> replicas,
@@ -120,14 +123,14 @@ public final class LeaderProgress {
     return moved;
   }
 
-  /** The leader's own log; returns true when the high watermark moved. */
+  /** Updates the leader's own end offsets. Returns true if the high watermark advanced. */
   public boolean onLocalEnd(long newLogEndOffset, long newKeptEndOffset) {
     logEndOffset = newLogEndOffset;
     keptEndOffset = newKeptEndOffset;
     return advance();
   }
 
-  /** A follower has fetched; returns true when the high watermark moved. */
+  /** Applies a follower's fetch position. Returns true if the high watermark advanced. */
   public boolean onFollower(FollowerPosition position) {
     Follower follower = find(position.nodeId());
     if (follower == null || position.nodeEpoch() < follower.nodeEpoch) {
@@ -143,10 +146,11 @@ public final class LeaderProgress {
   }
 
   /**
-   * A follower shall be in sync: from now on the high watermark waits for it. {@link
-   * InSyncReports#onJoined} follows once it has what is below.
+   * Starts counting a follower for the high watermark, so that it can join the ISR. {@link
+   * InSyncReports#onJoined} is called once it has reached the high watermark.
    *
-   * @param nodeEpoch the life of its node that is meant; ignored when another one fetches by now
+   * @param nodeEpoch the epoch of the follower's node; the call is ignored if a different
+   *     incarnation is fetching by now
    */
   public void join(int node, long nodeEpoch) {
     Follower follower = find(node);
@@ -158,8 +162,8 @@ public final class LeaderProgress {
   }
 
   /**
-   * A follower shall not be in sync after all, and the metadata group will not say that it is;
-   * returns true when the high watermark moved.
+   * Stops counting a joining follower. The caller must know that the metadata quorum will not add
+   * it to the ISR. Returns true if the high watermark advanced.
    */
   public boolean withdraw(int node) {
     Follower follower = find(node);
@@ -174,9 +178,9 @@ public final class LeaderProgress {
   }
 
   /**
-   * Reports the in-sync replicas that have been behind for longer than a limit, and once more those
-   * out of the ISR that have caught up or joined. A follower that has kept all there is need not
-   * say so again: it is in sync while it is silent, for as long as its node is.
+   * Reports the in-sync replicas that have lagged for longer than the limit, and repeats the
+   * reports for replicas outside the ISR that have caught up or joined. A follower that has stored
+   * all records stays in sync without fetching, as long as its node is live.
    */
   public void review(long nowNanos, long lagMaxNanos) {
     for (Follower follower : followers) {
@@ -191,9 +195,9 @@ public final class LeaderProgress {
   }
 
   /**
-   * The smallest log start offset among the in-sync replicas: the low watermark of DeleteRecords.
+   * Returns the low watermark for DeleteRecords, which is the smallest log start offset in the ISR.
    *
-   * @param ownLogStartOffset the leader's
+   * @param ownLogStartOffset the leader's log start offset
    */
   public long lowWatermark(long ownLogStartOffset) {
     long smallest = ownLogStartOffset;
@@ -239,8 +243,9 @@ public final class LeaderProgress {
   }
 
   /**
-   * The nodes that hold the high watermark where it is though the log goes on: those that count and
-   * have kept nothing above it, the leader's own among them. None while too few are in sync.
+   * Returns the nodes that keep the high watermark below the log end offset. These are the
+   * replicas, possibly including the leader, that count for it and have no durable records above
+   * it. The list is empty while the ISR is below its minimum size.
    */
   public List<Integer> waitsFor() {
     List<Integer> nodes = new ArrayList<>();

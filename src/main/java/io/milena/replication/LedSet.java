@@ -8,20 +8,20 @@ import java.util.Set;
 import org.apache.kafka.common.TopicIdPartition;
 
 /**
- * What {@link InSyncKeeper} is told of a replica set that this node leads, all of one metadata
- * image.
+ * The state of a replica set that this node leads, taken from a single metadata image and passed to
+ * {@link InSyncKeeper}.
  *
- * @param id of the set
- * @param leaderEpoch in which this node leads it
- * @param partitionEpoch version of the set: a proposal is for this one only
- * @param replicas assigned node ids
- * @param isr in-sync replicas, this node among them
- * @param liveEpochs epoch of the registration of each replica that is live, by node id: the others
- *     cannot be in sync
- * @param settling until when a live replica that is out of the ISR is given time before it joins,
- *     in the monotonic nanoseconds of the keeper; absent where it may join at once
- * @param partitions the partitions in the set; may be empty where every replica is in sync, as
- *     nobody has to catch up then
+ * @param id the ID of the set
+ * @param leaderEpoch the epoch in which this node leads the set
+ * @param partitionEpoch the version of the set; a proposal is only valid for one version
+ * @param replicas the assigned node IDs
+ * @param isr the in-sync replicas, including this node
+ * @param liveEpochs the registration epoch of each live replica by node ID; other replicas cannot
+ *     be in sync
+ * @param settling the monotonic time in nanoseconds before which a live replica may not join the
+ *     ISR, by node ID; absent if it may join immediately
+ * @param partitions the partitions in the set; may be empty if all replicas are in sync, because
+ *     none has to catch up
  */
 public record LedSet(
     int id,
@@ -38,7 +38,7 @@ public record LedSet(
     isr = List.copyOf(isr);
     liveEpochs = Map.copyOf(liveEpochs);
     settling = Map.copyOf(settling);
-    // In the order given: Set.copyOf has another one in each JVM, in which no simulation replays.
+    // Preserve the order. That of Set.copyOf differs between JVMs, which breaks simulation replay.
     partitions = Collections.unmodifiableSet(new LinkedHashSet<>(partitions));
   }
 
@@ -47,7 +47,7 @@ public record LedSet(
     return epoch != null && epoch == nodeEpoch;
   }
 
-  /** How long a replica is to be given time yet; 0 when it may join. */
+  /** Returns how long a replica must still wait before joining, or 0 if it may join now. */
   long settlingNanos(int node, long nowNanos) {
     Long until = settling.get(node);
     return until == null ? 0 : Math.max(0, until - nowNanos);

@@ -11,43 +11,43 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 
 /**
- * A replica on this node as others see it: a view to read, and an actor to ask. May be called from
- * any thread.
+ * A partition replica on this node. Reads use its published view, and changes are requests to its
+ * actor. Implementations are thread-safe.
  */
 public interface Replica {
 
-  /** The partition. */
+  /** Returns the partition. */
   TopicPartition partition();
 
-  /** The topic's id. */
+  /** Returns the topic ID. */
   Uuid topicId();
 
-  /** The newest view: one volatile read. */
+  /** Returns the latest view, at the cost of one volatile read. */
   ReplicaView view();
 
-  /** What serving its clients costs this node, while it leads. */
+  /** Returns the estimated load of serving the partition's clients as its leader. */
   ServedLoad served();
 
   /**
-   * Completes when the log has been opened (recovered, after a crash), or has failed to: see {@link
-   * ReplicaRole#OFFLINE}. Until then the view is IDLE with an empty log; appends are parked,
-   * boundedly.
+   * Returns a stage that completes when the log has been opened and recovered, or has failed to
+   * open (see {@link ReplicaRole#OFFLINE}). Until then, the view is IDLE with an empty log, and a
+   * bounded number of appends is queued.
    */
   CompletionStage<Void> opened();
 
   /**
-   * Appends as the leader.
+   * Appends records as the leader.
    *
-   * @param records whole batches; their bytes are used (and offsets, epoch and timestamps written
-   *     into them) until the stage completes
-   * @param expectedLeaderEpoch the epoch the caller believes in, or -1 for whichever is current
-   * @param acks 0 and 1: complete once written (and flushed, in fsync mode); -1: once every in-sync
-   *     replica has it
-   * @param timeoutMs for acks -1: when to give up with REQUEST_TIMED_OUT; the records stay in the
-   *     log
-   * @return what became of them; {@link AppendOutcome.Rejected} with NOT_LEADER_OR_FOLLOWER,
-   *     FENCED_LEADER_EPOCH, NOT_ENOUGH_REPLICAS, KAFKA_STORAGE_ERROR and the rest of Kafka's
-   *     errors. Never fails otherwise.
+   * @param records complete batches. The replica uses the buffer, and writes offsets, epoch and
+   *     timestamps into it, until the stage completes.
+   * @param expectedLeaderEpoch the leader epoch that the caller expects, or -1 for any
+   * @param acks 0 or 1 to complete once the records are written (and flushed, in fsync mode), or -1
+   *     to wait for every in-sync replica
+   * @param timeoutMs for acks=-1, the time after which the append fails with REQUEST_TIMED_OUT; the
+   *     records remain in the log
+   * @return the outcome. The stage never completes exceptionally: failures are {@link
+   *     AppendOutcome.Rejected} with a Kafka error such as NOT_LEADER_OR_FOLLOWER,
+   *     FENCED_LEADER_EPOCH, NOT_ENOUGH_REPLICAS or KAFKA_STORAGE_ERROR.
    */
   CompletionStage<AppendOutcome> append(
       MemoryRecords records,
@@ -57,11 +57,12 @@ public interface Replica {
       int timeoutMs);
 
   /**
-   * The same for a caller who has better use for the bytes than to hold them while acknowledgements
-   * are waited for.
+   * Appends records as the leader, and lets the caller release the buffer while acknowledgements
+   * are pending.
    *
-   * @param onWritten run once, if the bytes are not looked at any more before the stage is
-   *     complete: they are in the log, or will be refused. On any thread, quick
+   * @param onWritten runs at most once, if the buffer is no longer needed before the stage
+   *     completes because the records were written or will be rejected. It may run on any thread
+   *     and must be fast.
    */
   default CompletionStage<AppendOutcome> append(
       MemoryRecords records,
@@ -74,92 +75,99 @@ public interface Replica {
   }
 
   /**
-   * Moves the log start offset forward (DeleteRecords).
+   * Advances the log start offset (DeleteRecords).
    *
-   * @param offset new log start offset, at most the high watermark; -1 for the high watermark
-   * @return the new log start offset; fails with Kafka's own exceptions (OFFSET_OUT_OF_RANGE,
-   *     POLICY_VIOLATION)
+   * @param offset the new log start offset, at most the high watermark, or -1 for the high
+   *     watermark
+   * @return the new log start offset; the stage fails with Kafka's exceptions, such as those for
+   *     OFFSET_OUT_OF_RANGE and POLICY_VIOLATION
    */
   CompletionStage<Long> deleteRecords(long offset);
 
   /**
-   * Takes a follower's position into account: the high watermark and acknowledgements may follow at
-   * once. Ignored unless this replica leads in that epoch and nothing newer is known of that node.
-   * Never blocks.
+   * Applies a follower's position, which may advance the high watermark and acknowledge appends.
+   * The position is ignored if this replica is not the leader in that epoch, or has newer
+   * information about that node. This method never blocks.
    */
   void onFollowerPosition(FollowerPosition position);
 
   /**
-   * Takes one answer of the leader: appends its records, truncates where the logs differ, begins
-   * anew where the leader's log begins past this one's end, and follows high watermark and log
-   * start offset.
+   * Applies a fetch response from the leader. This appends its records, truncates the log if it has
+   * diverged, or restarts the log if the leader's starts after this one's end. It also updates the
+   * high watermark and the log start offset.
    *
-   * @param answer its records' buffer may be used again after completion
-   * @return completes once the answer is in {@link #view()}, from which the next position is taken,
-   *     or once it was dropped: because this replica does not follow in that epoch, or stands
-   *     elsewhere. Fails with {@link org.apache.kafka.common.errors.KafkaStorageException} when
-   *     this node could not write (the replica is offline, or its disk is full), and with {@link
-   *     org.apache.kafka.common.errors.CorruptRecordException} when a batch is damaged (what came
-   *     before it is in the log): fetch again after a pause.
+   * @param answer the response; its record buffer may be reused after the stage completes
+   * @return a stage that completes once {@link #view()} reflects the response and provides the next
+   *     fetch position, or once the response was dropped because the epoch or position no longer
+   *     matches. It fails with {@link org.apache.kafka.common.errors.KafkaStorageException} if the
+   *     replica is offline or its disk is full, and with {@link
+   *     org.apache.kafka.common.errors.CorruptRecordException} if a batch is corrupt, in which case
+   *     the preceding batches have been appended. After a failure, the caller should back off and
+   *     fetch again.
    */
   CompletionStage<Void> onLeaderAnswer(LeaderAnswer answer);
 
   /**
-   * The records at an offset may be damaged: if they are, this replica is repaired from its leader,
-   * or from another one that is in sync and leads from now on. Without any it goes on as it is.
+   * Reports that the records at an offset may be corrupt. If they are, this replica is repaired
+   * from its leader, or from another in-sync replica that takes over as the leader. If there is no
+   * such replica, it continues unchanged.
    */
   default void suspect(long offset) {}
 
   /**
-   * A reader has found a damaged batch. Where enough others are in sync this replica is repaired,
-   * as if it were suspected; else it goes on: a damaged batch of the past must not stop producers.
+   * Reports that a reader has found a corrupt batch. If enough other replicas are in sync, this
+   * replica is repaired as with {@link #suspect}. Otherwise it stays in service, because an old
+   * corrupt batch must not block producers.
    *
-   * @return whether the reader should ask another replica
+   * @return whether the reader should fetch from another replica
    */
   default boolean leaveToOthers(long offset) {
     return false;
   }
 
-  /** Whether the newest append here found no space on the disk. */
+  /** Returns whether the most recent append failed because the disk was full. */
   default boolean isWithoutSpace() {
     return false;
   }
 
   /**
-   * Asks the leader who has not kept what lies at its high watermark, though it must: ids of nodes,
-   * its own if that is its own disk; none where another reason, or none, holds it, or this replica
-   * does not lead. For people who look into it, not for the way of a record.
+   * Returns the IDs of the nodes that hold back the high watermark, including this node if its own
+   * flush is pending. The list is empty if the high watermark is not held back or is held back for
+   * another reason, or if this replica is not the leader. This is for diagnostics and not for the
+   * data path.
    */
   default CompletionStage<List<Integer>> waitsFor() {
     return CompletableFuture.completedStage(List.of());
   }
 
   /**
-   * The producers that the log remembers. For people who look into it.
+   * Returns the producers that have state in the log, for diagnostics.
    *
-   * @return fails with {@link org.apache.kafka.common.errors.KafkaStorageException} while the log
-   *     is offline
+   * @return a stage that fails with {@link org.apache.kafka.common.errors.KafkaStorageException} if
+   *     the log is offline
    */
   default CompletionStage<List<ActiveProducer>> producers() {
     return CompletableFuture.completedStage(List.of());
   }
 
   /**
-   * Asked before the transaction coordinator is, by who will write within a client's transaction:
-   * should that end meanwhile, the write is refused, and does not begin another one.
+   * Registers an upcoming write as part of a client's transaction. This must be called before
+   * verifying the transaction with its coordinator. If the transaction ends in the meantime, the
+   * write is then rejected instead of starting a new transaction.
    *
-   * @return for {@link AppendOrigin#within}; fails like {@link #producers}
+   * @return the verification ID for {@link AppendOrigin#within}; the stage fails like that of
+   *     {@link #producers}
    */
   default CompletionStage<Long> expectTransaction(long producerId, short epoch) {
     return CompletableFuture.completedStage(0L);
   }
 
   /**
-   * Runs a listener after every publication of a view, on the thread of the actor, until it is
-   * removed. It must be quick and never block.
+   * Adds a listener that runs on the actor's thread after each new view is published. It must be
+   * fast and must not block.
    */
   void addListener(Runnable listener);
 
-  /** Removes a listener; one that is not there is ignored. */
+  /** Removes a listener if it is registered. */
   void removeListener(Runnable listener);
 }

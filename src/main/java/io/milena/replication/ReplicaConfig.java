@@ -3,10 +3,10 @@ package io.milena.replication;
 import io.milena.log.batch.LogConfig;
 
 /**
- * What a replica takes from its topic's effective configuration.
+ * The part of a topic's effective configuration that applies to a replica.
  *
- * @param log what its log takes
- * @param minInSyncReplicas {@code min.insync.replicas}: below this many in-sync replicas acks=all
- *     is refused; a leader is told of it together with the in-sync replicas
+ * @param log the log's configuration
+ * @param minInSyncReplicas {@code min.insync.replicas}, the ISR size below which acks=all is
+ *     rejected; a leader receives this value together with the ISR
  */
 public record ReplicaConfig(LogConfig log, int minInSyncReplicas) {}

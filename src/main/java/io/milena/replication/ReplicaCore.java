@@ -13,12 +13,13 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rules of one replica over its log: who may append, what is committed, what is acknowledged
- * when, and how a follower follows. One thread at a time.
+ * The replication state machine of one replica. It decides whether appends are allowed, which
+ * records are committed, when appends are acknowledged, and how a follower applies fetch responses.
+ * This class is not thread-safe.
  *
- * <p>Its owner publishes {@link #view()} after each change, then calls {@link #acknowledge()}: what
- * somebody was told is in the log can be read by then. It brings the log to disk when {@link
- * #awaitsFlush()} says so, and calls {@link #onLogEnd()} afterwards.
+ * <p>After each change, the owner must publish {@link #view()} before it calls {@link
+ * #acknowledge()}, so that acknowledged records are already readable. The owner must flush the log
+ * when {@link #awaitsFlush()} returns true, and then call {@link #onLogEnd()}.
  */
 public final class ReplicaCore {
 
@@ -34,15 +35,17 @@ public final class ReplicaCore {
   private int leaderEpoch = -1;
   private int leaderId = ReplicaView.NO_LEADER;
 
-  /** Whether it led until the leader that it follows took over. */
+  /** Whether this replica was the leader until the current leader took over. */
   private boolean isDeposed;
 
   private @Nullable LeaderProgress progress;
   private long highWatermark;
 
   /**
-   * @param nodeId this node
-   * @param highWatermark as far as it is known, exclusive
+   * Creates an idle replica.
+   *
+   * @param nodeId the ID of this node
+   * @param highWatermark the last known high watermark (exclusive)
    */
   public ReplicaCore(
       int nodeId,
@@ -56,16 +59,16 @@ public final class ReplicaCore {
     this.log = log;
     this.config = config;
     this.reports = reports;
-    // A log that was read again after a crash does not know which transactions are replicated.
+    // A recovered log needs the high watermark to know which transactions are replicated.
     setHighWatermark(Math.clamp(highWatermark, log.logStartOffset(), log.logEndOffset()));
   }
 
-  /** What the replica is at the moment; never OFFLINE, which only its owner can know. */
+  /** Returns the current role. It is never OFFLINE, because only the owner tracks that state. */
   public ReplicaRole role() {
     return role;
   }
 
-  /** Exclusive bound of what consumers may see. */
+  /** Returns the exclusive end of the records that consumers may read. */
   public long highWatermark() {
     return highWatermark;
   }
@@ -79,7 +82,7 @@ public final class ReplicaCore {
     return isFsync() ? log.recoveryPoint() : log.firstOffsetAwaitingSync();
   }
 
-  /** Whether acknowledgements wait for the disk. */
+  /** Returns whether acknowledgements wait for a flush. */
   public boolean isFsync() {
     return config.log().durability() == LogConfig.Durability.FSYNC;
   }
@@ -89,7 +92,7 @@ public final class ReplicaCore {
     return role != ReplicaRole.IDLE && keptEndOffset() < log.logEndOffset();
   }
 
-  /** The replica as it is now, to be published. */
+  /** Returns a snapshot of the current state for publication. */
   public ReplicaView view() {
     return new ReplicaView(
         role,
@@ -112,16 +115,17 @@ public final class ReplicaCore {
     return log.view().compaction().isPartial(log.logEndOffset());
   }
 
-  // ---- what the metadata group says
+  // ---- metadata changes
 
   /**
-   * This node leads, or goes on leading with other replicas in sync. An epoch of the past is
-   * ignored.
+   * Makes this replica the leader, or updates its assignment and ISR if it already is. A stale
+   * epoch is ignored.
    *
-   * @param replicas assigned node ids
-   * @param inSyncReplicas node ids, this one among them
-   * @param minInSyncReplicas {@code min.insync.replicas} as of the same image: with one of them
-   *     from another image a leader could commit what an eligible replica lacks
+   * @param replicas the assigned node IDs
+   * @param inSyncReplicas the node IDs of the ISR, including this node
+   * @param minInSyncReplicas {@code min.insync.replicas} from the same metadata image as the ISR;
+   *     with values from different images, a leader could commit records that an eligible replica
+   *     lacks
    */
   public void lead(
       int epoch,
@@ -137,7 +141,7 @@ public final class ReplicaCore {
       if (isPartialCopy()) {
         CompactedCopy.makeAuthoritative(log, epoch);
       }
-      // Who waits goes on waiting where this node led before: its records are still in the log.
+      // If this node was already the leader, pending appends keep waiting, as their records remain.
       role = ReplicaRole.LEADER;
       leaderEpoch = epoch;
       leaderId = nodeId;
@@ -152,7 +156,7 @@ public final class ReplicaCore {
     deletions.complete(current.lowWatermark(log.logStartOffset()));
   }
 
-  /** Another node leads, and who waits is refused. An epoch of the past is ignored. */
+  /** Makes this replica a follower and fails the pending requests. A stale epoch is ignored. */
   public void follow(int epoch, int leader) {
     boolean led = progress != null;
     if (become(ReplicaRole.FOLLOWER, epoch, leader)) {
@@ -160,7 +164,10 @@ public final class ReplicaCore {
     }
   }
 
-  /** Nobody leads, or this node is no replica. An epoch of the past is ignored. */
+  /**
+   * Makes this replica idle, because there is no leader or this node is no longer assigned. A stale
+   * epoch is ignored.
+   */
   public void stepDown(int epoch) {
     become(ReplicaRole.IDLE, epoch, ReplicaView.NO_LEADER);
   }
@@ -176,7 +183,7 @@ public final class ReplicaCore {
     return true;
   }
 
-  /** It takes part in nothing any more, and who waits is refused. */
+  /** Makes this replica idle and fails the pending requests with the given error. */
   public void end(Errors error, String message) {
     role = ReplicaRole.IDLE;
     leaderId = ReplicaView.NO_LEADER;
@@ -185,7 +192,7 @@ public final class ReplicaCore {
     deletions.fail(error.exception(message));
   }
 
-  /** The topic's configuration changed. */
+  /** Applies a new topic configuration. */
   public void reconfigure(ReplicaConfig newConfig) {
     config = newConfig;
     LeaderProgress current = progress;
@@ -196,7 +203,7 @@ public final class ReplicaCore {
   }
 
   private void followProgress(LeaderProgress current) {
-    // What a client has been shown stays shown, also where this node must flush it once more.
+    // The high watermark never decreases, even if this node has yet to flush records below it.
     if (current.highWatermark() > highWatermark) {
       setHighWatermark(current.highWatermark());
     }
@@ -207,7 +214,7 @@ public final class ReplicaCore {
     log.onHighWatermark(offset);
   }
 
-  /** What waits would wait for replicas that are not there; the records stay in the log. */
+  /** Fails pending acks=all appends if the ISR is too small. Their records remain in the log. */
   private void failUnderMinIsr(LeaderProgress current) {
     if (current.isUnderMinIsr()) {
       waiting.failThoseForEveryReplica(
@@ -223,12 +230,12 @@ public final class ReplicaCore {
         + current.minInSyncReplicas();
   }
 
-  // ---- leading
+  // ---- leader
 
   /**
-   * Why an append must be refused, or null when it may be tried.
+   * Returns the rejection for an append, or null if the append may proceed.
    *
-   * @param expectedLeaderEpoch the epoch that the asker believes in, or -1
+   * @param expectedLeaderEpoch the leader epoch that the caller expects, or -1
    */
   public AppendOutcome.@Nullable Rejected refusal(int expectedLeaderEpoch, short acks) {
     LeaderProgress current = progress;
@@ -249,29 +256,29 @@ public final class ReplicaCore {
   }
 
   /**
-   * Whether a client that takes this node for the leader may know more than it does: it follows,
-   * and was not the leader before.
+   * Returns whether a client that treats this node as the leader may have newer metadata. This is
+   * the case if the replica is a follower and was not the previous leader.
    */
   public boolean mayLeadNext() {
     return role == ReplicaRole.FOLLOWER && !isDeposed;
   }
 
-  /** Whether it leads, and another replica could. */
+  /** Returns whether this replica is the leader and another replica is in sync. */
   public boolean hasSuccessor() {
     return progress != null && progress.inSyncCount() > 1;
   }
 
-  /** See {@link LeaderProgress#waitsFor}; none where this replica does not lead. */
+  /** See {@link LeaderProgress#waitsFor}. The list is empty if this replica is not the leader. */
   public List<Integer> waitsFor() {
     return progress == null ? List.of() : progress.waitsFor();
   }
 
-  /** The epoch to append in, or -1. */
+  /** Returns the leader epoch for appends, or -1. */
   public int leaderEpoch() {
     return leaderEpoch;
   }
 
-  /** The log has grown, or more of it is on disk: the high watermark may follow. */
+  /** Updates the high watermark after an append or a flush. */
   public void onLogEnd() {
     LeaderProgress current = progress;
     if (current != null && current.onLocalEnd(log.logEndOffset(), keptEndOffset())) {
@@ -279,17 +286,19 @@ public final class ReplicaCore {
     }
   }
 
-  /** Whether what is in the log up to {@code endOffset} is kept as {@code acks} asks. */
+  /**
+   * Returns whether the records below {@code endOffset} are as durable as {@code acks} requires.
+   */
   public boolean isKept(long endOffset, short acks) {
     return acks == 0 || endOffset <= (acks == -1 ? highWatermark : keptEndOffset());
   }
 
   /**
-   * Answers an append that is in the log (now, or before, as a duplicate) once it is kept as {@code
-   * acks} asks, see {@link #acknowledge()}.
+   * Registers an append, or a duplicate of an earlier one, to be completed by {@link
+   * #acknowledge()} once it is as durable as {@code acks} requires.
    *
-   * @param endOffset exclusive end of it
-   * @param timeoutMs when to give up with REQUEST_TIMED_OUT
+   * @param endOffset the exclusive end offset of the append
+   * @param timeoutMs the time after which the append fails with REQUEST_TIMED_OUT
    */
   public void acknowledgeOnceKept(
       long endOffset,
@@ -306,7 +315,7 @@ public final class ReplicaCore {
         reply);
   }
 
-  /** Answers those that wait for what has come to pass. */
+  /** Completes the pending appends that have become durable. */
   public void acknowledge() {
     if (!waiting.isEmpty()) {
       waiting.acknowledge(highWatermark, keptEndOffset());
@@ -314,30 +323,31 @@ public final class ReplicaCore {
   }
 
   /**
-   * Another node may lead by now, which cannot be known here: who waits for other replicas must
-   * look for it. The records stay in the log.
+   * Fails the pending acks=all appends because this node is isolated and another may have become
+   * the leader, so that clients refresh their metadata. The records remain in the log.
    */
   public void refuseWaiting() {
     waiting.failThoseForEveryReplica(
-        Errors.NOT_LEADER_OR_FOLLOWER, "this node is cut off: another one may lead " + partition);
+        Errors.NOT_LEADER_OR_FOLLOWER,
+        "this node is isolated, and another node may now lead " + partition);
   }
 
-  /** Whether somebody waits to be acknowledged. */
+  /** Returns whether any append is waiting for its acknowledgement. */
   public boolean hasWaiting() {
     return !waiting.isEmpty();
   }
 
-  /** Answers those whose time is over. */
+  /** Times out the pending appends whose deadline has passed. */
   public void expire(long nowNanos) {
     waiting.expire(nowNanos);
   }
 
-  /** Time until {@link #expire} has something to do; a century when nobody waits. */
+  /** Returns the time until {@link #expire} has work to do, or a century if nothing is pending. */
   public long nanosToDeadline(long nowNanos) {
     return waiting.nanosToDeadline(nowNanos);
   }
 
-  /** Takes a follower's position; returns true when the view has changed. */
+  /** Applies a follower's position. Returns true if the view has changed. */
   public boolean onFollowerPosition(FollowerPosition position) {
     LeaderProgress current = progress;
     if (current == null || position.leaderEpoch() != leaderEpoch) {
@@ -387,11 +397,12 @@ public final class ReplicaCore {
   }
 
   /**
-   * Moves the log start offset forward (DeleteRecords).
+   * Advances the log start offset (DeleteRecords).
    *
-   * @param offset at most the high watermark; -1 for the high watermark
-   * @param reply completes with the low watermark once every in-sync replica has followed
-   * @return true when the log has changed
+   * @param offset at most the high watermark, or -1 for the high watermark
+   * @param reply completes with the low watermark once every in-sync replica has deleted the
+   *     records
+   * @return true if the log has changed
    */
   public boolean deleteRecords(long offset, CompletableFuture<Long> reply) {
     LeaderProgress current = progress;
@@ -405,7 +416,7 @@ public final class ReplicaCore {
           new PolicyViolationException(
               "records of "
                   + partition
-                  + " cannot be deleted: its cleanup.policy has no 'delete'"));
+                  + " cannot be deleted: its cleanup.policy does not include 'delete'"));
       return false;
     }
     long target = offset == -1 ? highWatermark : offset;
@@ -425,21 +436,23 @@ public final class ReplicaCore {
     return true;
   }
 
-  /** Answers the deletions that every in-sync replica has followed; after publication. */
+  /**
+   * Completes the deletions that every in-sync replica has applied. Call after publishing the view.
+   */
   public void completeDeletions() {
     if (progress != null) {
       deletions.complete(progress.lowWatermark(log.logStartOffset()));
     }
   }
 
-  // ---- following
+  // ---- follower
 
   /**
-   * Takes an answer of the leader; dropped unless it is to the position at which this replica
-   * stands and from the leader that it follows.
+   * Applies a fetch response. The response is dropped unless it matches this replica's current
+   * position and leader epoch.
    *
-   * @param nowMs wall-clock time
-   * @throws io.milena.log.segment.LogFailedException when the file system refuses
+   * @param nowMs the wall-clock time
+   * @throws io.milena.log.segment.LogFailedException if the log cannot be written
    */
   public FollowedAnswer onLeaderAnswer(LeaderAnswer answer, long nowMs) {
     if (role != ReplicaRole.FOLLOWER || answer.leaderEpoch() != leaderEpoch) {
@@ -496,9 +509,8 @@ public final class ReplicaCore {
   }
 
   /**
-   * To where both logs can agree: the smaller end of the largest epoch that both know (KIP-279).
-   * What lies before may still differ in an epoch that only one of them knows; the next fetch shows
-   * it.
+   * Truncates to the smaller end offset of the largest epoch that both logs have (KIP-279). Earlier
+   * records may still differ in an epoch that only one log has, which the next fetch detects.
    */
   private FollowedAnswer truncate(DivergingEpoch diverging, LeaderAnswer answer) {
     long end = log.logEndOffset();
@@ -509,8 +521,9 @@ public final class ReplicaCore {
             diverging.endOffset());
     boolean isLeadersEmpty = diverging.leaderEpoch() < 0;
     if (isLeadersEmpty || log.logStartOffset() == end) {
-      // An empty log ends where the leader's does, as no offset is given out twice: what lay before
-      // it was deleted. One that is empty already only forgets an epoch that the leader never knew.
+      // If the leader's log is empty, its earlier records were deleted. Restart at its end, as
+      // offsets are never reused. If this log is empty, this only drops an epoch that the leader
+      // never had.
       log.truncateFullyAndStartAt(target);
     } else if (target < end) {
       log.truncateTo(target);
@@ -559,7 +572,10 @@ public final class ReplicaCore {
     return changed ? FollowedAnswer.Followed.FOLLOWED : FollowedAnswer.Unchanged.UNCHANGED;
   }
 
-  /** The leader's log may start within a batch, and batches come whole. */
+  /**
+   * Restarts an empty log at the first batch, because the leader's log start offset may be inside
+   * that batch and batches are replicated whole.
+   */
   private void beginWithin(LeaderAnswer answer) {
     var first = answer.records().batches().iterator();
     if (first.hasNext()) {

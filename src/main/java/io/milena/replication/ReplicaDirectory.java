@@ -5,18 +5,18 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
-/** The replicas of this node; any thread may look one up. */
+/** The replicas on this node. Lookups are thread-safe. */
 public interface ReplicaDirectory {
 
-  /** The replica of a partition on this node, or null when this node has none. */
+  /** Returns this node's replica of a partition, or null if it has none. */
   @Nullable Replica find(TopicPartition partition);
 
-  /** The same, of this very topic: another of its name may have come in its place. */
+  /** Returns the replica only if its topic ID matches, because a topic may have been recreated. */
   default @Nullable Replica find(Uuid topicId, TopicPartition partition) {
     Replica replica = find(partition);
     return replica != null && replica.topicId().equals(topicId) ? replica : null;
   }
 
-  /** Every replica on this node. */
+  /** Returns all replicas on this node. */
   Collection<? extends Replica> all();
 }

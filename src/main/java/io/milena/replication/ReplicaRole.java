@@ -1,15 +1,15 @@
 package io.milena.replication;
 
-/** What a replica is at the moment. */
+/** The current role of a replica. */
 public enum ReplicaRole {
-  /** It leads its partition in {@link ReplicaView#leaderEpoch()}. */
+  /** The replica is the leader in {@link ReplicaView#leaderEpoch()}. */
   LEADER,
-  /** It follows the leader. */
+  /** The replica fetches from the leader. */
   FOLLOWER,
-  /** It exists and does neither: recovering, stopping, or without a leader. */
+  /** The replica is recovering or stopping, or the partition has no leader. */
   IDLE,
   /**
-   * Its log failed or its directory is gone; nothing can be read or written (KAFKA_STORAGE_ERROR).
+   * The log has failed or its directory is gone. Reads and writes fail with KAFKA_STORAGE_ERROR.
    */
   OFFLINE
 }

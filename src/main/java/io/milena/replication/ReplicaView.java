@@ -3,21 +3,21 @@ package io.milena.replication;
 import io.milena.log.segment.LogView;
 
 /**
- * A replica as its actor last published it, by one volatile write: everything a reader needs
- * without asking the actor. A follower's position, from which it fetches next, is the view's {@code
- * log.logEndOffset()} and {@code log.latestLeaderEpoch()}.
+ * A snapshot of a replica that its actor publishes with one volatile write, so that readers need
+ * not message the actor. A follower's next fetch position is the view's {@code log.logEndOffset()}
+ * and {@code log.latestLeaderEpoch()}.
  *
- * @param role what the replica is
- * @param leaderEpoch epoch of the leadership that {@code role} speaks of
- * @param leaderId node id of the leader in that epoch, this node's own where it leads, or {@link
+ * @param role the replica's role
+ * @param leaderEpoch the leader epoch to which {@code role} applies
+ * @param leaderId the node ID of the leader in that epoch, which may be this node, or {@link
  *     #NO_LEADER}
- * @param log the log's segments, log start offset, log end offset and epoch history; safe to read
- *     from any thread
- * @param highWatermark exclusive bound of what consumers may see
- * @param lastStableOffset exclusive bound for {@code read_committed}; between the log start offset
- *     and {@code highWatermark}
- * @param keptEndOffset exclusive end of what the topic's durability mode counts as kept on this
- *     node: the log end, or with {@code fsync} what is on disk. A follower acknowledges it.
+ * @param log the log's segments, offsets and epoch history, which any thread may read
+ * @param highWatermark the exclusive end of the records that consumers may read
+ * @param lastStableOffset the exclusive end for {@code read_committed} consumers, between the log
+ *     start offset and {@code highWatermark}
+ * @param keptEndOffset the exclusive end of the records that are durable on this node, which a
+ *     follower acknowledges. This is the log end offset, or the flushed offset with {@code fsync}
+ *     durability.
  */
 public record ReplicaView(
     ReplicaRole role,
@@ -28,14 +28,13 @@ public record ReplicaView(
     long lastStableOffset,
     long keptEndOffset) {
 
-  /** In place of a node id: nobody leads, as far as this replica knows. */
+  /** The leader ID if this replica knows of no leader. */
   public static final int NO_LEADER = -1;
 
   /**
-   * Where an epoch ends in the log of this leader (KIP-320), for a reader that has a position of
-   * that epoch: the largest known epoch not above it, and that one's end, exclusive. An epoch is
-   * known before it has a record: those after the log's newest end where the log does. Epoch -1 and
-   * offset -1 for an epoch after the leader's own.
+   * Returns the largest known epoch that is at most the given one, and its exclusive end offset in
+   * this leader's log (KIP-320). Epochs after the log's latest have no records yet, and end at the
+   * log end offset. Both values are -1 for an epoch after the leader's own.
    */
   public LogView.EpochEnd endOfEpoch(int epoch) {
     return epoch > log.latestLeaderEpoch() && epoch <= leaderEpoch
@@ -44,8 +43,9 @@ public record ReplicaView(
   }
 
   /**
-   * Whether the high watermark has reached the start of the leader's epoch (KIP-207). Until then a
-   * former leader may have shown clients a higher one, and this one must not be told as the newest.
+   * Returns whether the high watermark has reached the start of the leader's epoch (KIP-207). Until
+   * then, a former leader may have exposed a higher one, so it must not be reported as the latest
+   * offset.
    */
   public boolean isHighWatermarkCurrent() {
     return highWatermark >= endOfEpoch(leaderEpoch - 1).endOffset();

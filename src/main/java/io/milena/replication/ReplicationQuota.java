@@ -1,36 +1,37 @@
 package io.milena.replication;
 
 /**
- * A limit in bytes per second for replication that is throttled (KIP-73), as a token bucket: what
- * was sent is paid for by time that passes. Somebody may begin while nothing is owed, however much
- * it then takes, so that a batch larger than the limit gets through; who comes next waits until it
- * is paid. Time is monotonic, in nanoseconds. Any thread.
+ * A token bucket that limits throttled replication to a rate in bytes per second (KIP-73). A
+ * transfer of any size may start while the balance is positive, so a batch larger than the limit
+ * still gets through. Later transfers wait until the debt is repaid. Times are monotonic and in
+ * nanoseconds. This class is thread-safe.
  */
 public final class ReplicationQuota {
 
   /** No limit. */
   public static final long UNLIMITED = Long.MAX_VALUE;
 
-  /** So often who waits asks again, should the limit be raised meanwhile. */
+  /** The longest delay, after which a caller checks again in case the limit was raised. */
   static final long DELAY_MS_MAX = 1_000;
 
   private static final double NANOS_PER_SECOND = 1e9;
 
   private volatile long bytesPerSecond = UNLIMITED;
 
-  /** Bytes that may be sent; below 0 what is owed. At most what one second brings. */
+  /** The bytes that may be sent, capped at one second's worth. A negative value is a debt. */
   private double allowance;
 
   private long paidAtNanos;
 
   /**
-   * Limits what is sent from now on; what is owed is forgiven.
+   * Sets the limit. Changing it clears any debt.
    *
-   * @param newBytesPerSecond 0 for nothing at all
+   * @param newBytesPerSecond the limit; 0 blocks all transfers
    */
   public synchronized void limit(long newBytesPerSecond, long nowNanos) {
     if (newBytesPerSecond < 0) {
-      throw new IllegalArgumentException(newBytesPerSecond + " bytes per second are no limit");
+      throw new IllegalArgumentException(
+          "The rate in bytes per second must not be negative: " + newBytesPerSecond);
     }
     if (newBytesPerSecond != bytesPerSecond) {
       bytesPerSecond = newBytesPerSecond;
@@ -39,15 +40,15 @@ public final class ReplicationQuota {
     }
   }
 
-  /** Whether there is a limit at all: one volatile read. */
+  /** Returns whether a limit is set, at the cost of one volatile read. */
   public boolean isLimited() {
     return bytesPerSecond != UNLIMITED;
   }
 
   /**
-   * How long to wait before something may be sent.
+   * Returns how long to wait before sending.
    *
-   * @return 0 for at once, at most {@link #DELAY_MS_MAX}; then ask again
+   * @return 0 to send now, or a delay of at most {@link #DELAY_MS_MAX} after which to call again
    */
   public synchronized long delayMs(long nowNanos) {
     if (!isLimited()) {
@@ -61,7 +62,7 @@ public final class ReplicationQuota {
     return Math.clamp((long) Math.ceil(seconds * 1_000), 1, DELAY_MS_MAX);
   }
 
-  /** Something was sent. */
+  /** Records bytes that were sent. */
   public synchronized void record(long bytes, long nowNanos) {
     if (isLimited()) {
       pay(nowNanos);

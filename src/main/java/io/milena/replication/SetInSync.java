@@ -11,7 +11,7 @@ import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.TopicIdPartition;
 import org.jspecify.annotations.Nullable;
 
-/** The in-sync replicas of one set in one leader epoch; {@link InSyncKeeper} owns it. */
+/** The ISR state of one replica set in one leader epoch, owned by {@link InSyncKeeper}. */
 final class SetInSync {
 
   static final long NEVER_NANOS = TimeUnit.DAYS.toNanos(36_525);
@@ -33,7 +33,7 @@ final class SetInSync {
     return set;
   }
 
-  /** Another image of the set, in the same leader epoch. */
+  /** Applies a newer image of the set in the same leader epoch. */
   void update(LedSet next, InSyncKeeper.Effects effects) {
     boolean decided = next.partitionEpoch() != set.partitionEpoch();
     set = next;
@@ -50,7 +50,7 @@ final class SetInSync {
       replica.caughtUp.retainAll(next.partitions());
       replica.joined.retainAll(next.partitions());
       if (replica.joining && !next.isLive(replica.nodeId, replica.nodeEpoch)) {
-        // That life of its node is over, and will not be accepted again.
+        // That incarnation of the node has ended and can no longer be accepted into the ISR.
         withdraw(replica, effects);
       }
     }
@@ -96,7 +96,7 @@ final class SetInSync {
     }
   }
 
-  /** What is known of a replica out of the ISR; a newer life of its node replaces an older one. */
+  /** Returns the state of a replica outside the ISR. A newer incarnation replaces an older one. */
   private @Nullable JoiningReplica outside(
       TopicIdPartition partition, int node, long nodeEpoch, InSyncKeeper.Effects effects) {
     if (set.isr().contains(node)
@@ -118,7 +118,7 @@ final class SetInSync {
     return known;
   }
 
-  /** Ends the joining of replicas for which the partitions have waited long enough. */
+  /** Cancels the joins that have timed out. */
   void giveUpJoining(
       long nowNanos, long joiningMaxNanos, long pauseNanos, InSyncKeeper.Effects effects) {
     for (JoiningReplica replica : outside.values()) {
@@ -136,14 +136,17 @@ final class SetInSync {
     replica.joining = false;
     replica.proposed = false;
     replica.joined.clear();
-    // Those that have it say so again.
+    // The partitions in which the replica is still caught up report that again.
     replica.caughtUp.clear();
     for (TopicIdPartition partition : set.partitions()) {
       effects.withdraw(partition, set.leaderEpoch(), replica.nodeId);
     }
   }
 
-  /** The first step: replicas that have caught up everywhere are waited for everywhere. */
+  /**
+   * Performs step one of an expansion: all partitions start counting a replica that has caught up
+   * in all of them.
+   */
   void join(long nowNanos, InSyncKeeper.Effects effects) {
     if (set.partitions().isEmpty()) {
       joinEmptySet();
@@ -170,7 +173,7 @@ final class SetInSync {
         && replica.caughtUp.size() == set.partitions().size();
   }
 
-  /** Where there is nothing to catch up with nobody reports that it has. */
+  /** Adds the live replicas of a set without partitions, for which no catch-up is ever reported. */
   private void joinEmptySet() {
     for (int node : set.replicas()) {
       Long epoch = set.liveEpochs().get(node);
@@ -183,7 +186,10 @@ final class SetInSync {
     }
   }
 
-  /** The second step, and who has to leave; null when there is nothing to propose now. */
+  /**
+   * Returns a proposal that adds the joined replicas (step two) and removes the lagging ones, or
+   * null if there is nothing to propose now.
+   */
   @Nullable InSyncProposal nextProposal(long number, long nowNanos) {
     if (paused && nowNanos - pausedUntilNanos >= 0) {
       paused = false;
@@ -204,7 +210,7 @@ final class SetInSync {
     }
     List<Long> nodeEpochs = nodeEpochs(isr);
     if (nodeEpochs.size() < isr.size()) {
-      return null; // An image is on its way in which a member has left.
+      return null; // A member is not live, and an upcoming image will remove it.
     }
     inFlight = number;
     return new InSyncProposal(

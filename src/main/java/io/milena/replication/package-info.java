@@ -1,6 +1,6 @@
 /**
- * The rules of a replica: leader's and follower's progress, high watermark, in-sync replicas,
- * divergence.
+ * The replication protocol of a partition: leader and follower progress, the high watermark, ISR
+ * management and divergence detection.
  */
 @NullMarked
 package io.milena.replication;

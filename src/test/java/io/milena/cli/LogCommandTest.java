@@ -92,7 +92,8 @@ class LogCommandTest {
     tear();
     String directory = data.resolve("partitions/bad-0").toString();
     assertThat(run("log", "check", "--data", data.toString())).isEqualTo(ExitCode.FAILURE);
-    assertThat(out.toString()).contains("damaged", "bad-0/00000000000000000000.log", "is cut");
+    assertThat(out.toString())
+        .contains("damaged", "bad-0/00000000000000000000.log", "is truncated");
     assertThat(err.toString()).contains("bin/milena log repair");
 
     assertThat(run("log", "repair", directory)).isEqualTo(ExitCode.FAILURE);
@@ -111,7 +112,7 @@ class LogCommandTest {
     assertThat(run("log", "repair", "--data", data.toString(), "bad-0", "--cut"))
         .isEqualTo(ExitCode.OK);
     assertThat(out.toString())
-        .contains("cut 00000000000000000000.log", "lost offsets 6 to 9", "sound");
+        .contains("truncated 00000000000000000000.log", "lost offsets 6 to 9", "sound");
   }
 
   @Test

@@ -3,18 +3,18 @@ package io.milena.log.batch;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who writes to a log as its leader; decides which checks of producer state apply.
+ * The source of an append to a leader, which determines the producer state checks that apply.
  *
- * @param isClient a client, of whom everything is checked. Else a group or transaction coordinator
- *     of this cluster, whose sequences are not
- * @param verification by which a client may begin a transaction here, or a coordinator for it: see
- *     {@link AppendOutcome.Unverified}; 0 for none
- * @param hasEpochPerTransaction whether the producer gets a new epoch with each transaction
- *     (KIP-890). Then one that is not known begins with sequence 0. And a marker ends a transaction
- *     of the epoch before its own: in its own there is the next one, which a marker that comes late
- *     must leave alone (KIP-1228)
- * @param refusal what the batches are answered with in place of being written, or null. The log has
- *     the first word: they may be in it already
+ * @param isClient true for a client, which is fully validated; false for a group or transaction
+ *     coordinator of this cluster, whose sequence numbers are not checked
+ * @param verification the verification ID that lets a client, or a coordinator on its behalf, start
+ *     a transaction in this partition, or 0 for none; see {@link AppendOutcome.Unverified}
+ * @param hasEpochPerTransaction whether the producer's epoch is bumped with each transaction
+ *     (KIP-890). If so, an unknown producer must start at sequence 0. A marker then ends a
+ *     transaction of the previous epoch, and a late marker must not end the next transaction, which
+ *     has the marker's own epoch (KIP-1228).
+ * @param refusal the rejection to return instead of appending the batches, or null. The log's own
+ *     checks take precedence, because the batches may be duplicates.
  */
 public record AppendOrigin(
     boolean isClient,
@@ -33,21 +33,21 @@ public record AppendOrigin(
     this(isClient, verification, hasEpochPerTransaction, null);
   }
 
-  /** The same, with batches that are not to be written. */
+  /** Returns a copy of this origin whose batches are rejected instead of appended. */
   public AppendOrigin refused(AppendOutcome.Rejected why) {
     return new AppendOrigin(isClient, verification, hasEpochPerTransaction, why);
   }
 
   /**
-   * A coordinator that writes within a client's transaction.
+   * Returns the origin for a coordinator that writes as part of a client's transaction.
    *
-   * @param verification 0 where the client's epoch says which of its transactions that is
+   * @param verification the verification ID, or 0 if the client's epoch identifies the transaction
    */
   public static AppendOrigin within(long verification) {
     return new AppendOrigin(false, verification, false);
   }
 
-  /** A client whose transaction this partition is known to be part of. */
+  /** Returns the origin for a client whose transaction is verified to include this partition. */
   public static AppendOrigin verified(long verification, boolean hasEpochPerTransaction) {
     return new AppendOrigin(true, verification, hasEpochPerTransaction);
   }

@@ -3,10 +3,10 @@ package io.milena.log.batch;
 import java.util.List;
 import org.apache.kafka.common.protocol.Errors;
 
-/** What became of record batches that a producer, a coordinator or a leader handed to a log. */
+/** The result of appending record batches from a producer, a coordinator or a leader to a log. */
 public sealed interface AppendOutcome {
 
-  /** For a batch that is in the log, where nobody remembers its place. */
+  /** The offset reported for a duplicate batch whose original offset is no longer cached. */
   long UNKNOWN_OFFSET = -1;
 
   /**
@@ -20,35 +20,36 @@ public sealed interface AppendOutcome {
       implements AppendOutcome {}
 
   /**
-   * An idempotent producer sent a batch that the log already holds; nothing was written. A client
-   * is answered as for the first time. The offsets are known of its last five batches. An older one
-   * comes again where leadership has moved: clients may send the next leader new batches while the
-   * last one still owes them answers.
+   * The batch is a duplicate from an idempotent producer, and nothing was written. The client gets
+   * the same response as for the original. Offsets are only known for the producer's last five
+   * batches. An older batch can be retried after a leader change, because clients may send new
+   * batches to the new leader while responses from the old leader are outstanding.
    *
-   * @param baseOffset offset that the batch was given when it was appended, or {@link
+   * @param baseOffset the offset that was assigned to the original batch, or {@link
    *     #UNKNOWN_OFFSET}
-   * @param lastOffset its last offset, inclusive; or a later one, up to which it is in the log
+   * @param lastOffset the inclusive last offset of the original batch, or an upper bound for it
    * @param logAppendTimeMs as in {@link Appended}
    */
   record Duplicate(long baseOffset, long lastOffset, long logAppendTimeMs)
       implements AppendOutcome {}
 
   /**
-   * The batches would begin a producer's transaction in this partition; nothing was written. They
-   * may be appended again, as {@link AppendOrigin#verified}, once the transaction coordinator has
-   * said that the partition is part of the transaction (KIP-890): else nobody would ever end it
-   * here, and readers of committed records would wait for that.
+   * The batches would start a transaction in this partition, and nothing was written. They may be
+   * appended again as {@link AppendOrigin#verified} once the transaction coordinator has confirmed
+   * that the partition is part of the transaction (KIP-890). Otherwise the transaction could hang
+   * and block {@code read_committed} consumers.
    *
-   * @param verification good until the producer's next marker
+   * @param verification the verification ID, which is valid until the producer's next marker
    */
   record Unverified(long verification) implements AppendOutcome {}
 
   /**
-   * The batches break a rule; nothing was written.
+   * The batches were rejected, and nothing was written.
    *
-   * @param error the protocol error that tells a client so
-   * @param message one sentence that names what is wrong with what
-   * @param records the records at fault where single records are (KIP-467), else empty
+   * @param error the protocol error to return to the client
+   * @param message one sentence that describes the problem
+   * @param records the individual invalid records (KIP-467), or empty if the problem is not
+   *     specific to records
    */
   record Rejected(Errors error, String message, List<RecordFault> records)
       implements AppendOutcome {
@@ -59,10 +60,10 @@ public sealed interface AppendOutcome {
   }
 
   /**
-   * One record at fault.
+   * An invalid record.
    *
-   * @param batchIndex index of the record in its batch, from 0
-   * @param message what is wrong with it
+   * @param batchIndex the zero-based index of the record in its batch
+   * @param message a description of the problem
    */
   record RecordFault(int batchIndex, String message) {}
 }

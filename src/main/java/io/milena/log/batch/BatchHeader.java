@@ -3,10 +3,10 @@ package io.milena.log.batch;
 import java.nio.ByteBuffer;
 
 /**
- * The header of a record batch as a value, read without touching its records; {@link BatchLayout}
- * says where each field lies.
+ * The header of a record batch, read without accessing its records. {@link BatchLayout} describes
+ * the fields.
  *
- * @param sizeBytes of the whole batch, header included
+ * @param sizeBytes the size of the whole batch, including the header
  */
 public record BatchHeader(
     long baseOffset,
@@ -23,7 +23,7 @@ public record BatchHeader(
     int baseSequence,
     int recordCount) {
 
-  /** Reads the header that begins at an index of the buffer; 61 bytes must be there. */
+  /** Reads the header at an index of the buffer, which must have at least 61 bytes from there. */
   public static BatchHeader read(ByteBuffer buffer, int index) {
     return new BatchHeader(
         BatchLayout.baseOffset(buffer, index),
@@ -41,7 +41,9 @@ public record BatchHeader(
         BatchLayout.recordCount(buffer, index));
   }
 
-  /** Offset of the last record, inclusive; kept by compaction even when that record is gone. */
+  /**
+   * Returns the offset of the last record. Compaction preserves it even if it removes that record.
+   */
   public long lastOffset() {
     return baseOffset + lastOffsetDelta;
   }

@@ -5,12 +5,12 @@ import java.util.zip.CRC32C;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 
 /**
- * Where the fields of a record batch of format 2 lie, and reads and writes of them in place.
+ * The layout of a record batch in format v2, with methods that access its fields in place.
  *
  * <pre>
- *  0 base offset            int64    the checksum does not cover
- *  8 length                 int32    the bytes after this field
- * 12 partition leader epoch int32    these first five fields
+ *  0 base offset            int64
+ *  8 length                 int32    of the bytes after this field
+ * 12 partition leader epoch int32
  * 16 magic                  int8
  * 17 CRC-32C                uint32   of everything from the attributes to the end
  * 21 attributes             int16    0-2 compression, 3 LogAppendTime, 4 transactional,
@@ -26,8 +26,9 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
  * 61 records
  * </pre>
  *
- * All methods take a big-endian buffer and the absolute position of the batch in it, and leave the
- * buffer's own position and limit alone. KIP-98; Kafka's {@code DefaultRecordBatch}.
+ * <p>The checksum does not cover the first five fields. All methods take a big-endian buffer and
+ * the absolute position of the batch, and do not change the buffer's position or limit. See KIP-98
+ * and Kafka's {@code DefaultRecordBatch}.
  */
 public final class BatchLayout {
 
@@ -45,10 +46,10 @@ public final class BatchLayout {
   public static final int BASE_SEQUENCE = 53;
   static final int RECORD_COUNT = 57;
 
-  /** Bytes before the first record. */
+  /** The size of the header, which precedes the first record. */
   public static final int HEADER_BYTES = 61;
 
-  /** Bytes of base offset and length, which the length itself does not count. */
+  /** The size of the base offset and length fields, which the length does not include. */
   public static final int LOG_OVERHEAD = 12;
 
   public static final byte CURRENT_MAGIC = 2;
@@ -87,7 +88,7 @@ public final class BatchLayout {
     return baseOffset(buffer, position) + lastOffsetDelta(buffer, position);
   }
 
-  /** Size of the whole batch; what a damaged length field says may be anything. */
+  /** Returns the size of the whole batch. The value is arbitrary if the length field is corrupt. */
   public static int sizeBytes(ByteBuffer buffer, int position) {
     return buffer.getInt(position + LENGTH) + LOG_OVERHEAD;
   }
@@ -128,12 +129,12 @@ public final class BatchLayout {
     return buffer.getInt(position + RECORD_COUNT);
   }
 
-  /** The checksum that the batch carries. */
+  /** Returns the checksum stored in the batch. */
   public static int storedCrc(ByteBuffer buffer, int position) {
     return buffer.getInt(position + CRC);
   }
 
-  /** The checksum that a batch of this size should carry. */
+  /** Computes the checksum of a batch of the given size. */
   public static int computedCrc(ByteBuffer buffer, int position, int sizeBytes) {
     CRC32C crc = new CRC32C();
     if (buffer.hasArray()) {
@@ -145,7 +146,7 @@ public final class BatchLayout {
     return (int) crc.getValue();
   }
 
-  /** Makes the checksum right again after a change to what it covers. */
+  /** Updates the stored checksum after a change to the bytes that it covers. */
   static void rewriteCrc(ByteBuffer buffer, int position, int sizeBytes) {
     buffer.putInt(position + CRC, computedCrc(buffer, position, sizeBytes));
   }

@@ -2,20 +2,21 @@ package io.milena.log.batch;
 
 import org.apache.kafka.common.record.internal.MemoryRecords;
 
-/** What {@link BatchValidator} found. */
+/** The result of {@link BatchValidator}. */
 public sealed interface BatchValidation {
 
   /**
    * The batches may be appended.
    *
-   * @param records what to append: the same bytes, unless the topic asks for another compression.
-   *     Base offsets and leader epochs are still to be assigned; the checksum does not cover them
-   * @param batchCount number of batches
-   * @param offsetCount offsets that the batches take, over all of them
-   * @param maxTimestampMs largest timestamp, or -1 when no record has one
-   * @param maxTimestampOffsetDelta last offset of the batch that has it, relative to the offset
-   *     that the first batch will get
-   * @param logAppendTimeMs the timestamp written into the batches for LogAppendTime, else -1
+   * @param records the batches to append, which are the original bytes unless the topic requires a
+   *     different compression type. Base offsets and leader epochs, which the checksum does not
+   *     cover, are not assigned yet.
+   * @param batchCount the number of batches
+   * @param offsetCount the total number of offsets that the batches occupy
+   * @param maxTimestampMs the largest timestamp, or -1 if no record has one
+   * @param maxTimestampOffsetDelta the last offset of the batch with the largest timestamp,
+   *     relative to the first batch's base offset
+   * @param logAppendTimeMs the timestamp written into the batches for LogAppendTime, otherwise -1
    */
   record Valid(
       MemoryRecords records,
@@ -27,9 +28,9 @@ public sealed interface BatchValidation {
       implements BatchValidation {}
 
   /**
-   * The batches break a rule.
+   * The batches are invalid.
    *
-   * @param outcome what to answer
+   * @param outcome the rejection to return
    */
   record Invalid(AppendOutcome.Rejected outcome) implements BatchValidation {}
 }

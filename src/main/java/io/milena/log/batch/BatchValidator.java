@@ -15,27 +15,27 @@ import org.apache.kafka.common.utils.internals.ByteBufferOutputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a leader checks, and changes, in batches before it appends them: Kafka's LogValidator and
- * the checks around it. Immutable; any thread may use it.
+ * Validates and adjusts batches before a leader appends them. This corresponds to Kafka's
+ * LogValidator and its related checks. This class is immutable and thread-safe.
  *
- * <p>The bytes stay as they came, unless they must change: what is not the producer's to say, such
- * as LogAppendTime, is written into the header in place, another {@code compression.type} than the
- * producer's makes new batches. Every batch passes one CRC, and a walk over its records: in place,
- * or as a compressed one is unpacked piece by piece; nothing is made of the records. A batch that
- * unpacks to more than 256 MiB is refused, which Kafka would take.
+ * <p>The bytes are only modified if necessary. Fields that the broker controls, such as
+ * LogAppendTime, are written into the header in place. Batches are only rebuilt if {@code
+ * compression.type} differs from the producer's. Each batch gets one CRC check and one pass over
+ * its records, in place or during streaming decompression, without creating record objects. Unlike
+ * Kafka, this class rejects a batch that decompresses to more than 256 MiB.
  */
 public final class BatchValidator {
 
   private static final int COMPRESSION_TYPES = 5;
 
-  /** What a producer says of a batch; the rest is the log's to say. */
+  /** The attribute bits that a producer may set. The log controls the others. */
   private static final int PRODUCERS_ATTRIBUTES =
       BatchLayout.COMPRESSION_MASK | BatchLayout.TRANSACTIONAL_FLAG | BatchLayout.CONTROL_FLAG;
 
   private final LogConfig config;
   private final boolean logAppendTime;
 
-  /** The compression that the topic wants, or null when it is the producer's choice. */
+  /** The topic's compression, or null to retain the producer's. */
   private final @Nullable Compression compression;
 
   public BatchValidator(LogConfig config) {
@@ -59,12 +59,12 @@ public final class BatchValidator {
   }
 
   /**
-   * Checks batches, and makes them ready to append.
+   * Validates batches and prepares them for appending. Malformed input never causes an exception.
    *
-   * @param records from the buffer's position to its limit whole batches; may be written to
-   * @param nowMs wall-clock time, for LogAppendTime and the timestamp limits
-   * @return never fails otherwise, whatever the bytes are. Errors: CORRUPT_MESSAGE (checksum,
-   *     lengths), INVALID_RECORD, INVALID_TIMESTAMP, INVALID_TXN_STATE, MESSAGE_TOO_LARGE
+   * @param records the batches between the buffer's position and limit, which may be modified
+   * @param nowMs the wall-clock time, for LogAppendTime and the timestamp limits
+   * @return the valid batches, or a rejection with CORRUPT_MESSAGE (checksum or lengths),
+   *     INVALID_RECORD, INVALID_TIMESTAMP, INVALID_TXN_STATE or MESSAGE_TOO_LARGE
    */
   public BatchValidation validate(MemoryRecords records, AppendOrigin origin, long nowMs) {
     ByteBuffer buffer = records.buffer();
@@ -141,8 +141,8 @@ public final class BatchValidator {
   }
 
   /**
-   * Where the whole batches end. What follows the last one and is too little for another is
-   * ignored, as by Kafka. The limit, if there is none that is whole.
+   * Returns the end of the complete batches, or the limit if there is none. As in Kafka, a trailing
+   * partial batch is ignored.
    */
   private static int endOfBatches(ByteBuffer buffer, int start, int limit) {
     int position = start;
@@ -159,7 +159,10 @@ public final class BatchValidator {
     return position == start ? limit : position;
   }
 
-  /** Whole batches of the current format; from a client exactly one. */
+  /**
+   * Checks that the batches are complete and in the current format, and that a client sent only
+   * one.
+   */
   private static AppendOutcome.@Nullable Rejected checkShape(
       ByteBuffer buffer, int start, int end, AppendOrigin origin) {
     if (start == end) {
@@ -170,7 +173,7 @@ public final class BatchValidator {
       int left = end - position;
       if (left <= BatchLayout.MAGIC) {
         return new AppendOutcome.Rejected(
-            CORRUPT_MESSAGE, left + " bytes are no whole record batch");
+            CORRUPT_MESSAGE, left + " bytes are too few for a record batch");
       }
       byte magic = BatchLayout.magic(buffer, position);
       if (magic >= 0 && magic < BatchLayout.CURRENT_MAGIC) {
@@ -178,9 +181,8 @@ public final class BatchValidator {
             INVALID_RECORD,
             "message format "
                 + magic
-                + " is no longer accepted: only record batches of format "
-                + BatchLayout.CURRENT_MAGIC
-                + " are");
+                + " is no longer supported: use record batches of format "
+                + BatchLayout.CURRENT_MAGIC);
       }
       if (magic != BatchLayout.CURRENT_MAGIC) {
         return new AppendOutcome.Rejected(
@@ -191,9 +193,9 @@ public final class BatchValidator {
           || length > left - BatchLayout.LOG_OVERHEAD) {
         return new AppendOutcome.Rejected(
             CORRUPT_MESSAGE,
-            "the record batch says it is "
+            "the record batch declares a size of "
                 + (length + (long) BatchLayout.LOG_OVERHEAD)
-                + " bytes long, but there are "
+                + " bytes, but the number of bytes available is "
                 + left);
       }
       position += length + BatchLayout.LOG_OVERHEAD;
@@ -216,16 +218,16 @@ public final class BatchValidator {
     if (storedCrc != computedCrc) {
       return new AppendOutcome.Rejected(
           CORRUPT_MESSAGE,
-          "the record batch carries checksum "
+          "the record batch has stored checksum "
               + Integer.toUnsignedString(storedCrc)
-              + ", its bytes have "
+              + ", but its computed checksum is "
               + Integer.toUnsignedString(computedCrc));
     }
     int count = BatchLayout.recordCount(buffer, position);
     int lastOffsetDelta = BatchLayout.lastOffsetDelta(buffer, position);
     if (count <= 0 || lastOffsetDelta != count - 1) {
       return invalid(
-          "the record batch says it has "
+          "the record batch header is inconsistent: it declares "
               + count
               + " records and last offset delta "
               + lastOffsetDelta);
@@ -237,7 +239,7 @@ public final class BatchValidator {
     }
     boolean control = (attributes & BatchLayout.CONTROL_FLAG) != 0;
     if (control && compressionType != 0) {
-      return invalid("a control batch is never compressed");
+      return invalid("a control batch must not be compressed");
     }
     return origin.isClient() ? checkProducer(buffer, position, attributes, control) : null;
   }
@@ -258,7 +260,7 @@ public final class BatchValidator {
     }
     int baseSequence = BatchLayout.baseSequence(buffer, position);
     return baseSequence < 0
-        ? invalid("a batch of producer " + producerId + " has sequence " + baseSequence)
+        ? invalid("a batch of producer " + producerId + " has invalid sequence " + baseSequence)
         : null;
   }
 
@@ -299,9 +301,9 @@ public final class BatchValidator {
   }
 
   /**
-   * Writes into the header what is not the producer's to say, where it says otherwise: the type of
-   * the timestamps and their maximum. Copies of compacted batches carry a delete horizon, by which
-   * tombstones would go before their time here: it counts no more.
+   * Corrects the header fields that the broker controls: the timestamp type and the maximum
+   * timestamp. Also clears the delete horizon flag, which a copy of a compacted batch may carry and
+   * which would expire its tombstones too early in this log.
    */
   private void mendHeader(
       ByteBuffer buffer,
@@ -344,7 +346,7 @@ public final class BatchValidator {
         MESSAGE_TOO_LARGE,
         "the record batch has "
             + sizeBytes
-            + " bytes, more than max.message.bytes allows, "
+            + " bytes, which exceeds max.message.bytes of "
             + config.maxMessageBytes());
   }
 

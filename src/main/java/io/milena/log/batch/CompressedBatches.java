@@ -22,24 +22,24 @@ import org.apache.kafka.common.utils.internals.CloseableIterator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Looks into compressed batches, and compresses batches anew, as a stream: a small batch that
- * claims to unpack to very much costs bounded memory and time.
+ * Validates and recompresses compressed batches as a stream, so that a small batch with a huge
+ * decompressed size costs only bounded memory and time.
  */
 public final class CompressedBatches {
 
   /**
-   * Bytes that the records of one batch may unpack to. A batch of the default {@code
-   * max.message.bytes} can hold more than ten times as many, but only of one byte repeated; looking
-   * at these many takes 0.1 to 1 s of the thread that appends.
+   * The maximum decompressed size of one batch. A batch of the default {@code max.message.bytes}
+   * can decompress to more than ten times this, but only if it repeats a single byte. Validating
+   * this much data occupies the appending thread for 0.1 to 1 s.
    */
   static final long UNPACKED_BYTES_MAX = 256L << 20;
 
-  /** Bytes that one record may unpack to where it must be held in memory to be written anew. */
+  /** The maximum decompressed size of a record that must be held in memory to be rewritten. */
   public static final int RECORD_BYTES_MAX = 64 << 20;
 
   private static final int SCRATCH_BYTES = 32 << 10;
 
-  /** What unpacking needs beside the batch, for each thread that appends: they are few. */
+  /** The decompression buffers of each appending thread. There are only a few such threads. */
   private static final ThreadLocal<Scratch> SCRATCH = ThreadLocal.withInitial(Scratch::new);
 
   private static final List<Compression> BY_TYPE =
@@ -53,8 +53,10 @@ public final class CompressedBatches {
   private CompressedBatches() {}
 
   /**
-   * @param unpacked one piece of what has been unpacked
-   * @param buffers of the library's, which keeps one of each size that was needed
+   * Reusable decompression buffers.
+   *
+   * @param unpacked holds one chunk of decompressed data
+   * @param buffers supplies the compression library, and caches one buffer of each requested size
    */
   private record Scratch(ByteBuffer unpacked, BufferSupplier buffers) {
     Scratch() {
@@ -63,11 +65,11 @@ public final class CompressedBatches {
   }
 
   /**
-   * Unpacks a compressed batch and walks its records: every one whole and well formed, as many as
-   * the header says and at consecutive offsets, and nothing behind them. Shows each to {@code
-   * faults}. Kafka's LogValidator does the same.
+   * Decompresses a batch and validates its records, as Kafka's LogValidator does. The records must
+   * be complete and well formed, match the header's count, have consecutive offsets, and not be
+   * followed by other bytes. Each record is passed to {@code faults}.
    *
-   * @return a refusal when the batch cannot be read as its header promises, else null
+   * @return a rejection if the records do not match the header, otherwise null
    */
   static AppendOutcome.@Nullable Rejected check(
       ByteBuffer buffer, int position, int sizeBytes, RecordFaults faults) {
@@ -91,7 +93,10 @@ public final class CompressedBatches {
     }
   }
 
-  /** The records of a batch, whose snappy frames have been checked; to be closed by this thread. */
+  /**
+   * Returns a stream of a batch's decompressed records. Its snappy frames must have been checked,
+   * and the calling thread must close the stream.
+   */
   static InputStream unpack(ByteBuffer buffer, int position, int sizeBytes) {
     return BY_TYPE
         .get(BatchLayout.attributes(buffer, position) & BatchLayout.COMPRESSION_MASK)
@@ -102,12 +107,12 @@ public final class CompressedBatches {
   }
 
   /**
-   * Writes a batch anew with another compression.
+   * Rewrites a batch with a different compression.
    *
-   * @param out where to; grows to at most about {@code maxBytes} and one record
-   * @param logAppendTimeMs timestamp for all records, or -1 to keep theirs
-   * @param faults is shown every record
-   * @return a refusal, or null when the batch was written
+   * @param logAppendTimeMs the timestamp for all records, or -1 to retain their timestamps
+   * @param faults receives every record for validation
+   * @param out the destination, which grows by at most about {@code maxBytes} plus one record
+   * @return a rejection, or null if the batch was written
    */
   static AppendOutcome.@Nullable Rejected rewrite(
       ByteBuffer buffer,
@@ -166,7 +171,7 @@ public final class CompressedBatches {
       }
       unpackedBytes += record.sizeInBytes();
       if (unpackedBytes > UNPACKED_BYTES_MAX) {
-        return tooLarge("the batch unpacks to more than " + UNPACKED_BYTES_MAX + " bytes");
+        return tooLarge("the batch decompresses to more than " + UNPACKED_BYTES_MAX + " bytes");
       }
       if (batch.isCompressed()) {
         int sizeBytes = record.sizeInBytes();
@@ -178,15 +183,15 @@ public final class CompressedBatches {
       target.append(record);
       if (target.bufferStream().position() - startPosition > maxBytes) {
         return tooLarge(
-            "the batch is larger than max.message.bytes, "
+            "the batch exceeds max.message.bytes of "
                 + maxBytes
-                + ", with the compression of the topic");
+                + " after conversion to the topic's compression type");
       }
     }
     if (index != batch.countOrNull()) {
       return new AppendOutcome.Rejected(
           Errors.INVALID_RECORD,
-          "the batch says it has " + batch.countOrNull() + " records, but has " + index);
+          "the batch declares " + batch.countOrNull() + " records, but has " + index);
     }
     return null;
   }
@@ -200,9 +205,10 @@ public final class CompressedBatches {
   }
 
   /**
-   * The snappy library takes a chunk's word for how much memory to allocate, so look at all of them
-   * first. Layout: 8 bytes magic, two int32 versions; then chunks of int32 length and that many
-   * bytes, which begin with the unpacked length as a plain varint.
+   * Checks the declared size of every chunk, because the snappy library allocates that much memory
+   * without validation. The layout is an 8-byte magic and two int32 versions, followed by chunks. A
+   * chunk is an int32 length and that many bytes, which start with the decompressed length as an
+   * unsigned varint.
    */
   static AppendOutcome.@Nullable Rejected checkSnappyFrames(
       ByteBuffer buffer, int position, int sizeBytes) {
@@ -249,7 +255,7 @@ public final class CompressedBatches {
       unpacked |= (long) (read & 0x7F) << shift;
       if (read >= 0) {
         return unpacked > RECORD_BYTES_MAX
-            ? tooLarge("a snappy block unpacks to " + unpacked + " bytes")
+            ? tooLarge("a snappy block decompresses to " + unpacked + " bytes")
             : null;
       }
     }
@@ -270,7 +276,7 @@ public final class CompressedBatches {
 
   private static AppendOutcome.Rejected malformedSnappy() {
     return new AppendOutcome.Rejected(
-        Errors.INVALID_RECORD, "the records of the batch are not snappy frames");
+        Errors.INVALID_RECORD, "the batch contains malformed snappy frames");
   }
 
   private static AppendOutcome.Rejected tooLarge(String message) {
@@ -281,7 +287,7 @@ public final class CompressedBatches {
       ByteBuffer buffer, int position, int sizeBytes) {
     return tooLarge(
         name(buffer, position, sizeBytes)
-            + " unpacks to more than "
+            + " decompresses to more than "
             + UNPACKED_BYTES_MAX
             + " bytes");
   }
@@ -295,11 +301,11 @@ public final class CompressedBatches {
     return new AppendOutcome.Rejected(
         Errors.INVALID_RECORD,
         name(buffer, position, sizeBytes)
-            + " cannot be unpacked: "
+            + " cannot be decompressed: "
             + (cause.getMessage() == null ? cause.getClass().getSimpleName() : cause.getMessage()));
   }
 
-  /** Which batch it is, as far as its producer knows it. */
+  /** Describes a batch in terms that its producer can recognize. */
   private static String name(ByteBuffer buffer, int position, int sizeBytes) {
     int type = BatchLayout.attributes(buffer, position) & BatchLayout.COMPRESSION_MASK;
     long producerId = BatchLayout.producerId(buffer, position);

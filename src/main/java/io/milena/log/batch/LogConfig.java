@@ -7,13 +7,13 @@ import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.record.TimestampType;
 
 /**
- * The topic settings that a log obeys, under Kafka's names and with Kafka's defaults; plus Milena's
- * {@code durability}. Sizes are bytes, times milliseconds.
+ * The topic configuration of a log, with Kafka's names and defaults, plus Milena's {@code
+ * durability}. Sizes are in bytes and times in milliseconds.
  *
  * @param segmentBytes {@code segment.bytes}: roll before the active segment would grow beyond it
  * @param segmentMs {@code segment.ms}: roll when the active segment is older, by record timestamps
- * @param segmentJitterMs {@code segment.jitter.ms}: a random part of it is taken off {@code
- *     segmentMs}
+ * @param segmentJitterMs {@code segment.jitter.ms}: the maximum random jitter subtracted from
+ *     {@code segmentMs}
  * @param segmentIndexBytes {@code segment.index.bytes}: size at which an index is full, and the
  *     segment rolls
  * @param indexIntervalBytes {@code index.interval.bytes}: log bytes between two index entries
@@ -38,10 +38,10 @@ import org.apache.kafka.common.record.TimestampType;
  * @param deleteRetentionMs {@code delete.retention.ms}
  * @param minCleanableDirtyRatio {@code min.cleanable.dirty.ratio}
  * @param fileDeleteDelayMs {@code file.delete.delay.ms}: how long a deleted segment stays readable
- * @param preallocate {@code preallocate}; accepted, and without effect here
+ * @param preallocate {@code preallocate}; accepted, but has no effect
  * @param durability when an append may be acknowledged
- * @param producerExpirationMs {@code producer.id.expiration.ms}, a setting of the node: how long a
- *     producer is remembered that writes nothing
+ * @param producerExpirationMs {@code producer.id.expiration.ms}, a node setting: how long the state
+ *     of an idle producer is retained
  */
 public record LogConfig(
     int segmentBytes,
@@ -73,17 +73,17 @@ public record LogConfig(
     Durability durability,
     long producerExpirationMs) {
 
-  /** Name of Milena's own setting. */
+  /** The name of the Milena-specific durability setting. */
   public static final String DURABILITY_CONFIG = "durability";
 
-  /** Name of the setting of nodes that is no topic's. */
+  /** The name of the producer expiration setting, which applies to a node rather than a topic. */
   public static final String PRODUCER_EXPIRATION_CONFIG = "producer.id.expiration.ms";
 
-  /** What must have happened to a batch before its append is acknowledged. */
+  /** The condition under which an append may be acknowledged. */
   public enum Durability {
-    /** Kafka's way: it is in the page cache; copies on other nodes make it durable. */
+    /** The batch is in the page cache, and replication provides durability, as in Kafka. */
     REPLICATED,
-    /** It has been forced to disk. */
+    /** The batch has been synced to disk. */
     FSYNC
   }
 
@@ -91,11 +91,11 @@ public record LogConfig(
   public static final LogConfig DEFAULTS = of(Map.of());
 
   /**
-   * The settings of a topic.
+   * Parses the configuration of a topic.
    *
-   * @param values effective values by Kafka's names; what is missing has Kafka's default, names
-   *     that no log needs are ignored
-   * @throws ConfigException for a value that cannot be read or is out of range, naming both
+   * @param values the effective values by Kafka's names. Missing settings get Kafka's defaults, and
+   *     settings that do not apply to a log are ignored.
+   * @throws ConfigException if a value is malformed or out of range
    */
   public static LogConfig of(Map<String, String> values) {
     String policy = values.getOrDefault(TopicConfig.CLEANUP_POLICY_CONFIG, "delete");
@@ -132,8 +132,9 @@ public record LogConfig(
   }
 
   /**
-   * How old the active segment may get: {@code segment.ms}, and where the log is compacted no more
-   * than {@code max.compaction.lag.ms}, as only what is rolled can be compacted (KIP-354).
+   * Returns the maximum age of the active segment, which is {@code segment.ms}. For a compacted log
+   * it is capped at {@code max.compaction.lag.ms}, because only rolled segments can be compacted
+   * (KIP-354).
    */
   public long rollMs() {
     return compact ? Math.min(segmentMs, maxCompactionLagMs) : segmentMs;

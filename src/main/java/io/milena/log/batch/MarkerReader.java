@@ -4,24 +4,24 @@ import java.nio.ByteBuffer;
 import org.apache.kafka.common.record.internal.ControlRecordType;
 
 /**
- * Reads the one record of a control batch in place: its key says what kind it is, its value, for
- * the end of a transaction, which coordinator epoch wrote it. Control batches are never compressed.
+ * Reads the single record of a control batch in place. The key holds the marker type, and the value
+ * of a transaction marker holds the coordinator epoch. Control batches are never compressed.
  */
 public final class MarkerReader {
 
-  /** Of a producer whose transactions no marker has ended yet. */
+  /** The coordinator epoch of a producer for which no transaction marker has been written. */
   public static final int NO_COORDINATOR_EPOCH = -1;
 
   private MarkerReader() {}
 
-  /** The kind of marker; UNKNOWN when a newer Kafka wrote it. */
+  /** Returns the marker type, which is UNKNOWN for a type from a newer Kafka version. */
   public static ControlRecordType type(ByteBuffer buffer, int position) {
     int at = keyPosition(buffer, position);
     // Key: version int16, type int16.
     return ControlRecordType.fromTypeId(buffer.getShort(at + Short.BYTES));
   }
 
-  /** Coordinator epoch of an end marker, or -1 when the batch has no such value. */
+  /** Returns the coordinator epoch of a transaction marker, or -1 if the batch has none. */
   public static int coordinatorEpoch(ByteBuffer buffer, int position) {
     int keyLengthAt = keyLengthPosition(buffer, position);
     long key = readVarint(buffer, keyLengthAt);
@@ -48,12 +48,12 @@ public final class MarkerReader {
   private static int skipVarlong(ByteBuffer buffer, int at) {
     int next = at;
     while (buffer.get(next++) < 0) {
-      // the high bit says that another byte follows
+      // The high bit indicates that another byte follows.
     }
     return next;
   }
 
-  /** A zigzag varint and the position after it, packed in one long to allocate nothing. */
+  /** Returns a zigzag varint and the position after it, packed into a long to avoid allocation. */
   private static long readVarint(ByteBuffer buffer, int at) {
     int raw = 0;
     int next = at;

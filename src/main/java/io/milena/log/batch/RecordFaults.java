@@ -8,12 +8,12 @@ import org.apache.kafka.common.record.internal.RecordBatch;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rules about single records (KIP-467): a key where the topic is compacted, and a timestamp
- * within the limits. Collects who breaks them, and the largest timestamp on the way.
+ * Validates individual records (KIP-467): a compacted topic requires a key, and the timestamp must
+ * be within the configured limits. Collects the violations and tracks the largest timestamp.
  */
 final class RecordFaults {
 
-  /** Faults reported at most; the whole batch is refused in any case. */
+  /** The maximum number of record errors to report. The whole batch is rejected regardless. */
   static final int FAULTS_MAX = 1_000;
 
   private static final int FAULTS_IN_MESSAGE_MAX = 3;
@@ -50,29 +50,29 @@ final class RecordFaults {
         config.maxDecompressedBytes());
   }
 
-  /** For rules of others, which {@link #add} what they find. */
+  /** Returns a collector without built-in rules, to which the caller can {@link #add} errors. */
   static RecordFaults withoutRules() {
     return new RecordFaults(false, false, 0, 0, Integer.MAX_VALUE);
   }
 
-  /** Inclusive lower limit of timestamps. */
+  /** Returns the inclusive lower limit of timestamps. */
   static long oldestMs(LogConfig config, long nowMs) {
     return nowMs - config.timestampBeforeMaxMs();
   }
 
-  /** Inclusive upper limit of timestamps. */
+  /** Returns the inclusive upper limit of timestamps. */
   static long newestMs(LogConfig config, long nowMs) {
     long limit = nowMs + config.timestampAfterMaxMs();
     return limit < nowMs ? Long.MAX_VALUE : limit;
   }
 
-  /** True when a timestamp is within the limits, or there is none. */
+  /** Returns whether a timestamp is absent or within the limits. */
   static boolean timestampFits(long timestampMs, long oldestMs, long newestMs) {
     return timestampMs == RecordBatch.NO_TIMESTAMP
         || (timestampMs >= oldestMs && timestampMs <= newestMs);
   }
 
-  /** Looks at one record of the batch, by its index in it. */
+  /** Validates the record at an index of the batch. */
   void check(int batchIndex, long timestampMs, boolean hasKey) {
     if (timestampMs > maxTimestampMs) {
       maxTimestampMs = timestampMs;
@@ -107,18 +107,18 @@ final class RecordFaults {
     }
   }
 
-  /** The largest timestamp seen, or -1. */
+  /** Returns the largest timestamp seen, or -1. */
   long maxTimestampMs() {
     return maxTimestampMs;
   }
 
-  /** The refusal, when any record broke a rule. */
+  /** Returns the rejection if any record was invalid, otherwise null. */
   AppendOutcome.@Nullable Rejected rejection() {
     if (faultCount == 0) {
       return null;
     }
     StringBuilder message = new StringBuilder();
-    message.append(faultCount).append(" of the records are refused; the first: ");
+    message.append(faultCount).append(" of the records were rejected, starting with ");
     for (int i = 0; i < Math.min(faults.size(), FAULTS_IN_MESSAGE_MAX); i++) {
       RecordFault fault = faults.get(i);
       message.append(i == 0 ? "" : "; ");

@@ -15,22 +15,24 @@ import org.apache.kafka.common.utils.internals.ByteUtils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Shows the keys and values of a producer's batch to a rule from outside of the log, one record in
- * memory at a time, whatever the bytes are.
+ * Validates the keys and values of a produced batch against an external rule. Only one record is
+ * held in memory at a time, and malformed input is tolerated.
  */
 public final class RecordInspection {
 
   private static final int RECORD_BYTES_MAX = 16 << 20;
 
-  /** What records have to be like. */
+  /** A rule that records must satisfy. */
   public interface Rule {
-    /** Whether it needs a header: a record may have millions. */
+    /**
+     * Returns whether the rule needs a header. Others are skipped, as a record may have millions.
+     */
     boolean needs(String header);
 
     /**
-     * What is wrong with a record; null for nothing.
+     * Returns a description of the problem with a record, or null if it is valid.
      *
-     * @param headers the last of each name that it needs
+     * @param headers the last header of each name that the rule needs
      */
     @Nullable String fault(@Nullable ByteBuffer key, @Nullable ByteBuffer value, Header[] headers);
   }
@@ -38,9 +40,10 @@ public final class RecordInspection {
   private RecordInspection() {}
 
   /**
-   * Why the first batch is refused, with the records at fault (KIP-467); null if it is not.
+   * Validates the first batch. Returns a rejection that lists the invalid records (KIP-467), or
+   * null if the batch is valid.
    *
-   * @param isLate asked before each record whether to give up
+   * @param isLate checked before each record; returns true to abort the validation
    */
   public static AppendOutcome.@Nullable Rejected refusal(
       MemoryRecords records, Rule rule, BooleanSupplier isLate) {
@@ -56,7 +59,7 @@ public final class RecordInspection {
         return refusal(in, BatchLayout.recordCount(batch, at), rule, isLate);
       }
     } catch (IOException | RuntimeException unreadable) {
-      // Of a batch that is malformed the log says more.
+      // The log's own validation describes a malformed batch in more detail.
       return new AppendOutcome.Rejected(
           Errors.INVALID_RECORD, "the records cannot be validated: " + unreadable);
     }
@@ -69,11 +72,13 @@ public final class RecordInspection {
       int size = ByteUtils.readVarint(in);
       if (size > RECORD_BYTES_MAX) {
         faults.add(
-            i, "it has %d bytes, and at most %d are validated".formatted(size, RECORD_BYTES_MAX));
+            i,
+            "its size of %d bytes exceeds the validation limit of %d bytes"
+                .formatted(size, RECORD_BYTES_MAX));
         break;
       }
       if (isLate.getAsBoolean()) {
-        faults.add(i, "validating the batch takes too long: send smaller ones");
+        faults.add(i, "validating the batch takes too long: send smaller batches");
         break;
       }
       byte[] record = new byte[size];

@@ -7,9 +7,9 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One pass over the records of a batch, in place or as they are unpacked: are they as many as the
- * header says, at consecutive offsets, each whole and well formed? Makes no objects of them, and
- * skips keys and values.
+ * Validates the records of a batch in a single pass, in place or during decompression. The records
+ * must match the header's count, have consecutive offsets, and be complete and well formed. Keys
+ * and values are skipped, and no record objects are created.
  *
  * <pre>
  * record: length varint | attributes int8 | timestamp delta varlong | offset delta varint
@@ -23,21 +23,21 @@ final class RecordWalk {
 
   private final ByteBuffer buffer;
 
-  /** Where more comes from when the buffer has been read; null when it holds all there is. */
+  /** The stream that refills the buffer, or null if the buffer holds all the records. */
   private final @Nullable InputStream source;
 
-  /** Bytes that may still come from the source. */
+  /** The number of bytes that may still be read from the source. */
   private long sourceBytesLeft;
 
   private int at;
 
-  /** Exclusive end of what the buffer holds. */
+  /** The exclusive end of the data in the buffer. */
   private int limit;
 
-  /** Exclusive end of what may be read now: of the record, or of the buffer. */
+  /** The exclusive end of what may be read now, which is the end of the record or of the buffer. */
   private int end;
 
-  /** Bytes of the record behind the end of the buffer, still in the source. */
+  /** The number of bytes of the current record that are still in the source. */
   private long beyond;
 
   private boolean broken;
@@ -51,7 +51,7 @@ final class RecordWalk {
     this.sourceBytesLeft = sourceBytesMax;
   }
 
-  /** The source gives more bytes than it may. */
+  /** Thrown if the source exceeds its size limit. */
   static final class TooLongException extends RuntimeException {
     TooLongException() {
       super("too long", null, false, false);
@@ -59,10 +59,10 @@ final class RecordWalk {
   }
 
   /**
-   * Walks the records of an uncompressed batch at a position.
+   * Validates the records of the uncompressed batch at a position.
    *
-   * @param faults is shown each record
-   * @return what is malformed, or null
+   * @param faults receives each record for validation
+   * @return a description of the malformed data, or null
    */
   static @Nullable String check(
       ByteBuffer buffer, int position, int sizeBytes, RecordFaults faults) {
@@ -72,16 +72,16 @@ final class RecordWalk {
   }
 
   /**
-   * Walks the records of a compressed batch.
+   * Validates the records of a compressed batch.
    *
-   * @param batch holds the batch at a position; only its header is looked at
-   * @param unpacked the records, in the form that an uncompressed batch has them
-   * @param unpackedBytesMax so many bytes are read at most
-   * @param scratch for what has been unpacked, with an array of its own; its contents are lost
-   * @param faults is shown each record
-   * @return what is malformed, or null
-   * @throws UncheckedIOException when the source fails
-   * @throws TooLongException when there are more bytes than the most
+   * @param batch the buffer that holds the batch, of which only the header is read
+   * @param unpacked the decompressed records
+   * @param unpackedBytesMax the maximum number of bytes to read
+   * @param scratch an array-backed buffer for decompressed data, which is overwritten
+   * @param faults receives each record for validation
+   * @return a description of the malformed data, or null
+   * @throws UncheckedIOException if the source fails
+   * @throws TooLongException if the source exceeds the maximum
    */
   static @Nullable String check(
       ByteBuffer batch,
@@ -179,7 +179,7 @@ final class RecordWalk {
     at += left;
   }
 
-  /** Refills the buffer once all of it has been read; false at the end of record or source. */
+  /** Refills the exhausted buffer. Returns false at the end of the record or the source. */
   private boolean more() {
     if (source == null || beyond == 0) {
       return false;

@@ -1,6 +1,6 @@
 /**
- * Record batches as bytes: where their fields lie, which of them a leader takes, and what it
- * changes in them. Also what became of an append, and the settings that it goes by.
+ * The binary format of record batches, and how a leader validates and adjusts them. This package
+ * also has the result types of an append and the log's configuration.
  */
 @NullMarked
 package io.milena.log.batch;

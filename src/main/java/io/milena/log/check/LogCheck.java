@@ -24,9 +24,9 @@ import java.util.TreeSet;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * Reads the directory of a log that no node has open, from end to end, and says what is wrong with
- * it. Changes nothing. What the checkpoints of the directory above say of the log is taken into
- * account where they are there, so a copy of a single log can be checked as well.
+ * Verifies all files of a log that is not open, and reports problems without modifying anything. It
+ * uses the checkpoints in the parent directory if they exist, so it also works on a copy of a
+ * single log.
  */
 public final class LogCheck {
 
@@ -45,8 +45,8 @@ public final class LogCheck {
   /**
    * Checks one log.
    *
-   * @param directory {@code <topic>-<partition>}
-   * @throws LogFailedException when it cannot be read
+   * @param directory the log's directory, named {@code <topic>-<partition>}
+   * @throws LogFailedException if the log cannot be read
    */
   public static LogCondition check(Path directory) {
     try {
@@ -56,7 +56,7 @@ public final class LogCheck {
     }
   }
 
-  /** The logs in a directory of logs, in the order of their names. */
+  /** Returns the logs in a log directory, sorted by name. */
   public static List<Path> logsIn(Path directory) {
     List<Path> logs = new ArrayList<>();
     try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory, Files::isDirectory)) {
@@ -72,7 +72,7 @@ public final class LogCheck {
     return logs;
   }
 
-  /** Whether a directory is one of a partition's log, by its name. */
+  /** Returns whether a directory has the name of a partition's log. */
   public static boolean isLog(Path directory) {
     Path name = directory.getFileName();
     return name != null && LogFiles.partitionOf(name.toString()) != null;
@@ -103,7 +103,7 @@ public final class LogCheck {
       }
     }
     if (!damaged && endOffset < recoveryPoint) {
-      lost(endOffset, recoveryPoint, "the log ends before them, though they were on disk");
+      lost(endOffset, recoveryPoint, "they were flushed, but the log ends before them");
     }
     checkEpochs(epochs);
     checkSnapshots();
@@ -121,7 +121,7 @@ public final class LogCheck {
         findings);
   }
 
-  /** The offsets that the logs' common checkpoints name, where the directory has them above it. */
+  /** Reads this log's entries from the checkpoints in the parent directory, if they exist. */
   private void readCheckpoints() throws IOException {
     compacted = Files.exists(directory.resolve(CompactionStateFile.NAME));
     Path above = directory.getParent();
@@ -167,7 +167,7 @@ public final class LogCheck {
           || name.endsWith(LogFiles.CLEANED)
           || name.endsWith(LogFiles.SWAP)
           || name.endsWith(AtomicFileWriter.TEMPORARY_SUFFIX)) {
-        note(name, "left over: the next start finishes or removes it");
+        note(name, "leftover file: the next startup completes or removes it");
       }
     }
     return baseOffsets;
@@ -176,14 +176,22 @@ public final class LogCheck {
   private void checkGap(long endOffset, long nextBase) {
     if (segments.size() > 1 && nextBase > endOffset) {
       if (compacted) {
-        note("", "no segment has offsets " + endOffset + " to " + (nextBase - 1) + ": compaction");
+        note(
+            "",
+            "no segment has offsets "
+                + endOffset
+                + " to "
+                + (nextBase - 1)
+                + ": removed by compaction");
       } else {
-        lost(endOffset, nextBase, "no segment has them; compaction leaves such gaps too");
+        lost(endOffset, nextBase, "no segment contains them; compaction can also cause such gaps");
       }
     }
   }
 
-  /** Returns whether readers will be refused there. */
+  /**
+   * Reports an invalid batch. Returns true for corruption, and false for an unflushed torn write.
+   */
   private boolean onFault(SegmentCheck segment, boolean last) {
     String name = LogFiles.prefix(segment.baseOffset()) + LogFiles.LOG;
     long behind = segment.sizeBytes - segment.soundBytes;
@@ -191,9 +199,9 @@ public final class LogCheck {
       note(
           name,
           segment.fault
-              + "; it was not flushed yet: the next start cuts off these "
+              + "; this data was never flushed: the next startup automatically truncates these "
               + behind
-              + " bytes by itself");
+              + " bytes");
       return false;
     }
     findings.add(
@@ -201,11 +209,11 @@ public final class LogCheck {
             Kind.DAMAGED,
             name,
             segment.fault
-                + "; what is sound ends at offset "
+                + "; the valid records end at offset "
                 + segment.endOffset
-                + ", "
+                + ", followed by "
                 + behind
-                + " bytes of the file lie behind"));
+                + " more bytes"));
     return true;
   }
 
@@ -219,7 +227,8 @@ public final class LogCheck {
       return;
     }
     for (LeaderEpochHistory.Entry entry : fromBatches.entries()) {
-      // What was appended after the last flush is not in the file yet; retention moves a start.
+      // The file may lack epochs that started after the last flush, and retention moves start
+      // offsets.
       int known = saved.epochAt(entry.startOffset());
       if (known != entry.epoch()
           && (known > entry.epoch() || entry.startOffset() < recoveryPoint)) {
@@ -231,7 +240,7 @@ public final class LogCheck {
                     + known
                     + " at offset "
                     + entry.startOffset()
-                    + ", where the batch has "
+                    + ", but the batch has epoch "
                     + entry.epoch()));
         return;
       }
@@ -245,7 +254,7 @@ public final class LogCheck {
         ProducerSnapshots.decode(Files.readAllBytes(directory.resolve(name)));
       } catch (CorruptSnapshotException e) {
         findings.add(
-            new Finding(Kind.SIDE_FILE, name, "a snapshot of producers: " + e.getMessage()));
+            new Finding(Kind.SIDE_FILE, name, "corrupt producer snapshot: " + e.getMessage()));
       }
     }
   }
@@ -253,7 +262,7 @@ public final class LogCheck {
   private void checkTopicId() {
     try {
       if (PartitionMetadataFile.read(directory).isEmpty()) {
-        note(PartitionMetadataFile.NAME, "not there: which topic the log belongs to goes by name");
+        note(PartitionMetadataFile.NAME, "missing: the topic is identified by name only");
       }
     } catch (IOException e) {
       findings.add(

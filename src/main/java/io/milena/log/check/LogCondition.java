@@ -5,20 +5,19 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * What {@link LogCheck} found in a log's directory.
+ * The result of a {@link LogCheck}.
  *
- * @param directory of the log
- * @param startOffset first offset that any segment holds
- * @param endOffset exclusive end of the records that can be read without a gap in what is sound:
- *     everything below lies before the first damage
- * @param knownEndOffset exclusive end of all that is known to have been in the log; what lies
- *     between {@code endOffset} and this is lost, or lies behind the damage
- * @param segments log files
- * @param sizeBytes of the log files
- * @param batches sound ones, also behind the damage
- * @param records in them
- * @param epochs leader epochs as the batches before the first damage name them
- * @param findings what is wrong or worth knowing; empty when nothing is
+ * @param directory the log's directory
+ * @param startOffset the first offset in any segment
+ * @param endOffset the exclusive end of the valid records before the first corruption
+ * @param knownEndOffset the exclusive end of all records known to have been in the log; those from
+ *     {@code endOffset} on are lost or come after the corruption
+ * @param segments the number of log files
+ * @param sizeBytes the total size of the log files
+ * @param batches the number of valid batches, including those after the corruption
+ * @param records the number of records in the valid batches
+ * @param epochs the leader epochs of the batches before the first corruption
+ * @param findings the problems and notes, if any
  */
 public record LogCondition(
     Path directory,
@@ -36,35 +35,33 @@ public record LogCondition(
     findings = List.copyOf(findings);
   }
 
-  /** How bad a finding is, and what helps. */
+  /** The severity of a finding, which determines the remedy. */
   public enum Kind {
-    /** Worth knowing; the next start of the node deals with it, or nothing has to be done. */
+    /** Informational. The next startup handles it, or no action is needed. */
     NOTE,
-    /** A file beside the records is damaged: it can be made anew from them, nothing is lost. */
+    /** An auxiliary file is corrupt. It can be rebuilt from the records, and no data is lost. */
     SIDE_FILE,
-    /** Records are gone without a trace but their offsets; only a copy brings them back. */
+    /** Records are missing, and can only be restored from a copy. */
     LOST,
-    /**
-     * Records are damaged: readers are refused there, and go on behind them if they are told to.
-     */
+    /** Records are corrupt. Reads fail there, but consumers can seek past them. */
     DAMAGED
   }
 
   /**
-   * One thing found.
+   * A problem or note.
    *
-   * @param kind how bad it is
-   * @param file name of the file in the directory; empty when it is about the whole
-   * @param what one sentence
+   * @param kind the severity
+   * @param file the name of the affected file, or empty if the finding concerns the whole log
+   * @param what a one-sentence description
    */
   public record Finding(Kind kind, String file, String what) {}
 
-  /** Whether there is anything of this kind. */
+  /** Returns whether there is a finding of the given kind. */
   public boolean has(Kind kind) {
     return findings.stream().anyMatch(finding -> finding.kind() == kind);
   }
 
-  /** Whether nothing is wrong. */
+  /** Returns whether the log has no problems. It may still have notes. */
   public boolean sound() {
     return findings.stream().allMatch(finding -> finding.kind() == Kind.NOTE);
   }

@@ -21,9 +21,8 @@ import java.util.Map;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * Mends the directory of a log that no node has open: removes damaged files that can be made anew
- * from the records (the next start of the node makes them), and where it may, cuts the log after
- * the last sound batch before the first damage.
+ * Repairs a log that is not open. It deletes corrupt auxiliary files, which the next startup
+ * rebuilds from the records, and optionally truncates the log at the first corrupt batch.
  */
 public final class LogRepair {
 
@@ -35,13 +34,13 @@ public final class LogRepair {
   }
 
   /**
-   * Mends one log as it was found.
+   * Repairs the problems that a check has found.
    *
-   * @param found by {@link LogCheck} just now
-   * @param cut whether the log may be cut, which loses everything from {@link
-   *     LogCondition#endOffset()} on; without it damaged records stay as they are
-   * @return what was done, one sentence each
-   * @throws LogFailedException when a file cannot be changed
+   * @param found the result of a {@link LogCheck} that has just run
+   * @param cut whether the log may be truncated, which loses all records from {@link
+   *     LogCondition#endOffset()} on; otherwise corrupt records are left in place
+   * @return one sentence for each action taken
+   * @throws LogFailedException if a file cannot be modified
    */
   public static List<String> repair(LogCondition found, boolean cut) {
     LogRepair repair = new LogRepair(found.directory());
@@ -65,9 +64,9 @@ public final class LogRepair {
       if (finding.file().equals(LogLoader.EPOCHS_FILE)) {
         CheckpointFile.writeEpochs(directory.resolve(finding.file()), found.epochs());
         LogFiles.force(directory.resolve(finding.file()));
-        done.add("wrote " + finding.file() + " anew from the records");
+        done.add("rebuilt " + finding.file() + " from the records");
       } else if (Files.deleteIfExists(directory.resolve(finding.file()))) {
-        done.add("removed " + finding.file() + ": the next start makes it anew from the records");
+        done.add("removed " + finding.file() + ": the next startup rebuilds it from the records");
       }
     }
   }
@@ -86,7 +85,9 @@ public final class LogRepair {
     lowerCheckpoint(LogDirectory.HIGH_WATERMARKS, end);
   }
 
-  /** A checkpoint of the directory above must not promise what has been cut off. */
+  /**
+   * Lowers a checkpoint in the parent directory so that it does not exceed the truncated log's end.
+   */
   private void lowerCheckpoint(String name, long end) throws IOException {
     Path above = directory.getParent();
     TopicPartition partition = LogFiles.partitionOf(directory.getFileName().toString());
@@ -115,7 +116,7 @@ public final class LogRepair {
     return baseOffsets;
   }
 
-  /** The log file last: a repair that is cut short finds the segment again. */
+  /** Deletes the log file last, so that an interrupted repair finds the segment again. */
   private void deleteSegment(long baseOffset) throws IOException {
     deleteIndexes(baseOffset);
     Path file = LogFiles.file(directory, baseOffset, LogFiles.LOG);
@@ -145,11 +146,11 @@ public final class LogRepair {
       channel.truncate(segment.soundBytes);
       channel.force(true);
     }
-    // They may point past the new end; the next start makes them from the batches.
+    // The indexes may point past the new end. The next startup rebuilds them.
     Files.deleteIfExists(LogFiles.file(directory, baseOffset, LogFiles.OFFSET_INDEX));
     Files.deleteIfExists(LogFiles.file(directory, baseOffset, LogFiles.TIME_INDEX));
     done.add(
-        "cut "
+        "truncated "
             + file.getFileName()
             + " from "
             + segment.sizeBytes

@@ -22,8 +22,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads one segment of a log that nobody has open: every batch with its checksum, and whether the
- * indexes say the same as the batches.
+ * Verifies one segment of a log that is not open: the checksum of every batch, and the consistency
+ * of the indexes with the batches.
  */
 final class SegmentCheck {
 
@@ -36,19 +36,21 @@ final class SegmentCheck {
   long batches;
   long records;
 
-  /** Bytes from the start of the file that are sound. */
+  /** The size of the valid prefix of the file. */
   long soundBytes;
 
-  /** Exclusive end of the offsets in the sound bytes. */
+  /** The exclusive end offset of the valid prefix. */
   long endOffset;
 
-  /** Exclusive end of the offsets that batches behind the damage hold; the same without any. */
+  /**
+   * The exclusive end offset including batches after the corruption, or else {@link #endOffset}.
+   */
   long knownEndOffset;
 
-  /** There are sound batches behind the damage: it is not the torn end that a crash leaves. */
+  /** Whether valid batches follow the corruption, which rules out a torn write from a crash. */
   boolean goesOn;
 
-  /** What is wrong after {@link #soundBytes}, or null. */
+  /** A description of the problem after {@link #soundBytes}, or null. */
   @Nullable String fault;
 
   LeaderEpochHistory epochs = LeaderEpochHistory.EMPTY;
@@ -64,7 +66,7 @@ final class SegmentCheck {
     return baseOffset;
   }
 
-  /** What is wrong with the indexes. */
+  /** Returns the problems found in the indexes. */
   List<Finding> findings() {
     return findings;
   }
@@ -77,7 +79,7 @@ final class SegmentCheck {
       for (BatchHeader batch = scanner.next(); batch != null; batch = scanner.next()) {
         if (batch.baseOffset() < baseOffset
             || batch.lastOffset() - baseOffset > Integer.MAX_VALUE) {
-          fault = "base offset " + batch.baseOffset() + " does not belong here";
+          fault = "base offset " + batch.baseOffset() + " is out of order";
           break;
         }
         batches++;
@@ -101,8 +103,8 @@ final class SegmentCheck {
   }
 
   /**
-   * Counts what is sound behind a damaged batch. The offsets it claims for itself count when they
-   * agree with its record count: its checksum is wrong.
+   * Counts the valid batches after a corrupt one. Because its checksum is wrong, the corrupt
+   * batch's own offsets are only trusted if they are consistent with its record count.
    */
   private void lookBehind(FileChannel channel) throws IOException {
     try (Arena arena = Arena.ofConfined()) {
@@ -148,25 +150,25 @@ final class SegmentCheck {
                 index.getFileName().toString(),
                 "entries after the transaction that ends at offset "
                     + last
-                    + " make no sense: readers of committed records may see aborted ones"));
+                    + " are invalid: read_committed consumers may see aborted records"));
         return;
       }
       last = entry.lastOffset();
     }
   }
 
-  /** An index by itself; null when it is not there or is damaged, which has been noted. */
+  /** Reads and validates an index. Adds a finding and returns null if it is missing or corrupt. */
   private @Nullable SegmentIndex read(SegmentIndex.Kind kind, String suffix) throws IOException {
     Path index = LogFiles.file(directory, baseOffset, suffix);
     try {
       if (Files.size(index) % kind.entryBytes != 0) {
-        wrongIndex(suffix, "it ends within an entry");
+        wrongIndex(suffix, "its last entry is incomplete");
         return null;
       }
     } catch (NoSuchFileException e) {
       findings.add(
           new Finding(
-              Kind.NOTE, index.getFileName().toString(), "not there: the next start makes it"));
+              Kind.NOTE, index.getFileName().toString(), "missing: the next startup rebuilds it"));
       return null;
     }
     SegmentIndex entries = SegmentIndex.read(kind, index);
@@ -183,10 +185,10 @@ final class SegmentCheck {
         new Finding(
             Kind.SIDE_FILE,
             LogFiles.file(directory, baseOffset, suffix).getFileName().toString(),
-            what + ": the index is wrong"));
+            what + ": the index is corrupt"));
   }
 
-  /** Goes through the offset index beside the batches. */
+  /** Iterates over the offset index in step with the batches. */
   private final class IndexCursor {
     private final @Nullable SegmentIndex entries;
     private final String suffix;
@@ -211,13 +213,7 @@ final class SegmentCheck {
         wrong = true;
         wrongIndex(
             suffix,
-            "entry "
-                + next
-                + " says that offset "
-                + offset
-                + " is at byte "
-                + entryPosition
-                + ", where it is not");
+            "entry " + next + " incorrectly maps offset " + offset + " to byte " + entryPosition);
       }
       next++;
     }

@@ -1,4 +1,4 @@
-/** Checks and repairs the directories of logs that no node has open: {@code milena log}. */
+/** Offline verification and repair of logs, as used by {@code milena log}. */
 @NullMarked
 package io.milena.log.check;
 

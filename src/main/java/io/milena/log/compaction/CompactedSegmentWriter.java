@@ -13,7 +13,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileTime;
 
-/** Writes the segment that takes the place of others, with its indexes, as .cleaned files. */
+/** Writes a compacted segment and its indexes as {@code .cleaned} files. */
 public final class CompactedSegmentWriter implements Closeable {
 
   private final Path directory;
@@ -44,7 +44,7 @@ public final class CompactedSegmentWriter implements Closeable {
     return LogFiles.file(directory, baseOffset, kind + LogFiles.CLEANED);
   }
 
-  /** Appends whole batches: all that remains in the buffer. */
+  /** Appends the remaining bytes of the buffer, which must be complete batches. */
   public void append(ByteBuffer batches) throws IOException {
     for (int at = batches.position(); at < batches.limit(); ) {
       int batchBytes = BatchLayout.sizeBytes(batches, at);
@@ -56,7 +56,7 @@ public final class CompactedSegmentWriter implements Closeable {
 
   private void note(ByteBuffer batches, int at, int batchBytes) throws IOException {
     if (sizeBytes + batchBytes > Integer.MAX_VALUE) {
-      throw new IOException("the compacted segment " + file(LogFiles.LOG) + " grows too large");
+      throw new IOException("the compacted segment " + file(LogFiles.LOG) + " exceeds 2 GiB");
     }
     long lastOffset = BatchLayout.lastOffset(batches, at);
     long timestampMs = BatchLayout.maxTimestamp(batches, at);
@@ -80,7 +80,7 @@ public final class CompactedSegmentWriter implements Closeable {
     }
   }
 
-  /** Keeps an aborted transaction whose marker stays in this segment. */
+  /** Indexes an aborted transaction whose marker is retained in this segment. */
   void addAborted(TransactionIndex.Entry entry) throws IOException {
     transactions.append(entry);
   }
@@ -90,16 +90,17 @@ public final class CompactedSegmentWriter implements Closeable {
   }
 
   /**
-   * Writes the indexes and forces everything to disk.
+   * Writes the indexes and syncs all files.
    *
-   * @param lastModifiedMs given to the log file: retention goes by it where records have no time
+   * @param lastModifiedMs the modification time to set on the log file, which retention uses if the
+   *     records have no timestamps
    */
   public void finish(long lastModifiedMs) throws IOException {
     addTimeEntry();
     offsets.writeTo(file(LogFiles.OFFSET_INDEX), true);
     times.writeTo(file(LogFiles.TIME_INDEX), true);
     if (transactions.isEmpty()) {
-      // There must be a file, so that a swap replaces the old one whatever it finds.
+      // Create an empty file, so that the swap always replaces any old transaction index.
       Files.createFile(file(LogFiles.TRANSACTION_INDEX));
     }
     transactions.flush();

@@ -1,18 +1,18 @@
 package io.milena.log.compaction;
 
-/** How fast compaction may go, and whether it should go on. Asked after every piece of work. */
+/** Throttles and cancels compaction, which calls it after every unit of work. */
 @FunctionalInterface
 public interface CompactionPace {
 
   /**
-   * Waits as long as the limit demands.
+   * Blocks as long as the rate limit requires.
    *
-   * @param bytes read and written since the last call
-   * @return false to stop: the log stays as it is
+   * @param bytes the bytes read and written since the last call
+   * @return false to stop the compaction, which leaves the log as it is
    */
   boolean proceed(long bytes);
 
-  /** As fast as it goes, to the end. */
+  /** Returns an instance that never blocks or cancels. */
   static CompactionPace unlimited() {
     return bytes -> true;
   }

@@ -9,22 +9,22 @@ import java.util.Optional;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * Decides which log is worth compacting, and which part of it may be. Pure. Upstream:
- * LogCleanerManager; KIP-354 for the maximum lag.
+ * Decides which log to compact and which part of it is cleanable. The methods have no side effects.
+ * This corresponds to Kafka's LogCleanerManager; KIP-354 defines the maximum lag.
  */
 public final class CompactionPlanner {
 
   private CompactionPlanner() {}
 
   /**
-   * A compacted log, as it is now.
+   * A snapshot of a compacted log.
    *
-   * @param partition whose log it is
-   * @param config its settings
-   * @param segments all of them by base offset, the active one last
-   * @param logStartOffset first readable offset
-   * @param lastStableOffset exclusive bound: records from here on may still be aborted, or lost
-   * @param checkpointOffset where the last compaction ended, or -1
+   * @param partition the log's partition
+   * @param config the log's configuration
+   * @param segments all segments ordered by base offset, with the active segment last
+   * @param logStartOffset the first readable offset
+   * @param lastStableOffset the first offset whose record may still be aborted or lost
+   * @param checkpointOffset the offset at which the last compaction ended, or -1
    */
   public record Log(
       TopicPartition partition,
@@ -35,13 +35,13 @@ public final class CompactionPlanner {
       long checkpointOffset) {}
 
   /**
-   * A log with something to compact.
+   * A log and its cleanable range.
    *
    * @param log the log
-   * @param firstDirtyOffset inclusive: from here on keys have not been looked at yet
-   * @param firstUncleanableOffset exclusive bound of what may be compacted now
-   * @param cleanBytes size of the segments before the dirty part
-   * @param cleanableBytes size of the dirty segments that may be compacted
+   * @param firstDirtyOffset the first offset that has not been compacted yet
+   * @param firstUncleanableOffset the exclusive upper bound of what may be compacted now
+   * @param cleanBytes the size of the segments before the dirty range
+   * @param cleanableBytes the size of the dirty segments that may be compacted
    * @param overdueMs by how much {@code max.compaction.lag.ms} has been exceeded, or 0
    */
   public record Candidate(
@@ -61,7 +61,10 @@ public final class CompactionPlanner {
           && (overdueMs > 0 || dirtyRatio() > log.config().minCleanableDirtyRatio());
     }
 
-    /** The segments to read, dirty or not: all that begin before the uncleanable part. */
+    /**
+     * Returns the segments to read: all that start below the first uncleanable offset, dirty or
+     * not.
+     */
     List<CompactionSource> sources() {
       List<CompactionSource> sources = new ArrayList<>();
       for (CompactionSource segment : log.segments()) {
@@ -73,7 +76,10 @@ public final class CompactionPlanner {
     }
   }
 
-  /** The log to compact next: the most overdue, else the dirtiest; empty when none is due. */
+  /**
+   * Returns the log to compact next: the most overdue, or else the dirtiest. Returns empty if none
+   * is due.
+   */
   static Optional<Candidate> choose(List<Log> logs, long nowMs) {
     return logs.stream()
         .filter(log -> log.config().compact() && !log.segments().isEmpty())
@@ -84,11 +90,11 @@ public final class CompactionPlanner {
                 .thenComparingDouble(Candidate::dirtyRatio));
   }
 
-  /** Works out the dirty and the cleanable part of one log, which has at least one segment. */
+  /** Computes the dirty and cleanable ranges of a log, which must have at least one segment. */
   public static Candidate examine(Log log, long nowMs) {
     List<CompactionSource> segments = log.segments();
     long activeBaseOffset = segments.getLast().baseOffset();
-    // A checkpoint outside of the log is of another life of this log: begin anew.
+    // A checkpoint outside the log's range is stale, so start from the beginning.
     long firstDirtyOffset =
         log.checkpointOffset() < log.logStartOffset() || log.checkpointOffset() > activeBaseOffset
             ? log.logStartOffset()
@@ -137,8 +143,8 @@ public final class CompactionPlanner {
   }
 
   /**
-   * Only whole segments are replaced, so one that the bound falls into is left alone; it may not be
-   * rewritten while an open transaction's batches in it are undecided.
+   * Rounds a bound down to a segment boundary. Only whole segments are replaced, and a segment must
+   * not be rewritten while it has batches of an open transaction.
    */
   private static long wholeSegmentsUpTo(List<CompactionSource> segments, long bound) {
     long whole = segments.getFirst().baseOffset();
@@ -151,10 +157,10 @@ public final class CompactionPlanner {
   }
 
   /**
-   * Packs neighbouring segments into groups that fit one segment each: by size, by index size and
-   * by the range that relative offsets can tell.
+   * Groups adjacent segments so that each group fits into one segment, as limited by the segment
+   * size, the index size and the range of relative offsets.
    *
-   * @param endOffset exclusive end of the last of them
+   * @param endOffset the exclusive end offset of the last segment
    */
   static List<List<CompactionSource>> group(
       List<CompactionSource> segments, long endOffset, LogConfig config) {

@@ -3,13 +3,14 @@ package io.milena.log.compaction;
 import java.nio.file.Path;
 
 /**
- * A segment as compaction sees it: planned with, and, once it is sealed, read.
+ * A segment as input to compaction. All segments are used for planning; only sealed ones are read.
  *
- * @param baseOffset of the segment
- * @param logFile its log file
- * @param sizeBytes of the log file
- * @param firstTimestampMs of its first batch, or -1 when there is none
- * @param largestTimestampMs of its records, or of the file when none has one
+ * @param baseOffset the base offset of the segment
+ * @param logFile the segment's log file
+ * @param sizeBytes the size of the log file
+ * @param firstTimestampMs the timestamp of the first batch, or -1 if there is none
+ * @param largestTimestampMs the largest record timestamp, or the file's modification time if no
+ *     record has one
  */
 public record CompactionSource(
     long baseOffset, Path logFile, int sizeBytes, long firstTimestampMs, long largestTimestampMs) {}

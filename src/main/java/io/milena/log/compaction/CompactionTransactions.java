@@ -16,19 +16,21 @@ import org.apache.kafka.common.record.internal.RecordBatch;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Follows transactions while compaction reads a log from its start: which batches were aborted, and
- * which markers have outlived all records of their transaction. Upstream:
+ * Tracks transactions while compaction reads a log from its start, to determine which batches were
+ * aborted and which markers have no remaining records. This corresponds to Kafka's
  * CleanedTransactionMetadata.
  */
 final class CompactionTransactions {
 
-  /** Aborted transactions that reading has not reached yet, by first offset. */
+  /** The aborted transactions that the scan has not reached yet, ordered by first offset. */
   private final ArrayDeque<TransactionIndex.Entry> ahead;
 
   private final Map<Long, Aborted> openAborted = new HashMap<>();
   private final Set<Long> openCommitted = new HashSet<>();
 
   /**
+   * Creates a tracker.
+   *
    * @param aborted all aborted transactions of the segments to be read, in any order
    */
   CompactionTransactions(List<TransactionIndex.Entry> aborted) {
@@ -46,7 +48,9 @@ final class CompactionTransactions {
     }
   }
 
-  /** Reads a batch with data; true when it belongs to an aborted transaction: drop its records. */
+  /**
+   * Processes a data batch. Returns true if it was aborted, so that its records must be dropped.
+   */
   boolean onBatch(RecordBatch batch) {
     passTo(batch.lastOffset());
     if (!batch.isTransactional()) {
@@ -62,14 +66,15 @@ final class CompactionTransactions {
   }
 
   /**
-   * What a control batch says.
+   * The result of processing a control batch.
    *
-   * @param discardable no batch of its transaction is left in the log, so it may go in its time
-   * @param aborted the entry to keep in the index of the segment that the marker stays in, or null
+   * @param discardable whether no batch of the transaction remains, so that the marker may be
+   *     removed once it expires
+   * @param aborted the entry to add to the transaction index of the marker's segment, or null
    */
   record Marker(boolean discardable, TransactionIndex.@Nullable Entry aborted) {}
 
-  /** Reads a control batch. */
+  /** Processes a control batch. */
   Marker onControlBatch(RecordBatch batch) {
     passTo(batch.lastOffset());
     Iterator<Record> records = batch.iterator();

@@ -7,11 +7,12 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 
 /**
- * The newest offset of each key, in bounded memory: 24 bytes a key, however long the key is. A key
- * is known by the first 128 bits of its SHA-256, so two keys that anybody could find never fall
- * together. Grows from small to its bound. Not thread-safe.
+ * Maps each key to its latest offset in bounded memory, using 24 bytes per key regardless of the
+ * key's length. Keys are identified by the first 128 bits of their SHA-256 hash, so finding a
+ * collision is infeasible. The map starts small and grows up to its limit. This class is not
+ * thread-safe.
  *
- * <p>Kafka's SkimpyOffsetMap is the model; it hashes with MD5.
+ * <p>It is modeled on Kafka's SkimpyOffsetMap, which uses MD5.
  */
 final class KeyOffsetMap {
 
@@ -25,20 +26,24 @@ final class KeyOffsetMap {
   private final byte[] digestBytes = new byte[DIGEST_BYTES];
   private final ByteBuffer digestView = ByteBuffer.wrap(digestBytes).order(ByteOrder.BIG_ENDIAN);
 
-  /** Slots of three longs: two of hash, then the offset plus one, so that 0 means empty. */
+  /**
+   * Each slot has three longs: two for the hash, and the offset plus one, so that 0 means empty.
+   */
   private long[] slots;
 
   private int slotCount;
   private int size;
 
   /**
-   * @param memoryBytes bound of the memory used, {@code log.cleaner.dedupe.buffer.size}; while it
-   *     grows, for a moment one and a half times as much
+   * Creates an empty map.
+   *
+   * @param memoryBytes the memory limit ({@code log.cleaner.dedupe.buffer.size}); while it grows,
+   *     the map briefly uses 1.5 times as much
    */
   KeyOffsetMap(long memoryBytes) {
     long wanted = memoryBytes / SLOT_BYTES;
     if (wanted < 2) {
-      throw new IllegalArgumentException(memoryBytes + " bytes hold no key");
+      throw new IllegalArgumentException(memoryBytes + " bytes are too few for an offset map");
     }
     this.slotsMax = (int) Math.min(wanted, Integer.MAX_VALUE / LONGS_PER_SLOT - 8);
     this.slotCount = Math.min(slotsMax, INITIAL_SLOTS);
@@ -46,14 +51,14 @@ final class KeyOffsetMap {
     try {
       this.digest = MessageDigest.getInstance("SHA-256");
     } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java has SHA-256", e);
+      throw new IllegalStateException("SHA-256 is not available", e);
     }
   }
 
   /**
-   * Notes that a key has a record at an offset; offsets come in ascending order.
+   * Records the offset of a key. Offsets must be added in ascending order.
    *
-   * @return false when the map is full: nothing was noted
+   * @return false if the map is full and the key was not added
    */
   boolean put(ByteBuffer key, long offset) {
     hash(key);
@@ -76,19 +81,19 @@ final class KeyOffsetMap {
     return true;
   }
 
-  /** The newest offset noted for a key, or -1. */
+  /** Returns the latest offset of a key, or -1 if the key is absent. */
   long get(ByteBuffer key) {
     hash(key);
     return slots[find(digestView.getLong(0), digestView.getLong(Long.BYTES)) + 2] - 1;
   }
 
-  /** Number of keys. */
+  /** Returns the number of keys. */
   int size() {
     return size;
   }
 
   private boolean isFull(int count) {
-    // Nine tenths, as in Kafka; a slot stays empty in any case so that a probe ends.
+    // The load factor is 0.9, as in Kafka. One slot always stays empty so that probing terminates.
     return size + 1 > Math.min(count - 1, (int) (count * 0.9));
   }
 
@@ -97,7 +102,7 @@ final class KeyOffsetMap {
     try {
       digest.digest(digestBytes, 0, DIGEST_BYTES);
     } catch (DigestException e) {
-      throw new IllegalStateException("the digest fits", e);
+      throw new IllegalStateException("The digest buffer is too small", e);
     }
   }
 

@@ -24,25 +24,33 @@ import org.apache.kafka.common.utils.internals.CloseableIterator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compacts one log: of each key only the last record stays, at its offset. Reads sealed segments
- * and writes {@code .cleaned} files beside them, on a thread of its own; only the {@link Swapper}
- * touches the log. One run at a time a log. Upstream: Cleaner; KIP-534 for tombstones.
+ * Compacts a log, retaining only the latest record of each key at its original offset. The
+ * compactor runs on its own thread, reads sealed segments and writes {@code .cleaned} files next to
+ * them. Only the {@link Swapper} modifies the log. At most one compaction may run per log. This
+ * corresponds to Kafka's Cleaner; KIP-534 defines the retention of tombstones.
  *
- * <p>What stays: the newest record of each key, up to where the offset map reached; everything
- * after that; a tombstone or marker until {@code delete.retention.ms} after a compaction first saw
- * that nothing else of its key or transaction is left; of a producer that is still known its last
- * batch, if need be without records, so that its sequence survives. Records of aborted transactions
- * go at once. The first batch of each leader epoch also stays, if need be without records: a
- * follower derives its epoch history from the batches, and if an epoch seemed to start later than
- * it did, a returning replica could keep records that were never committed. Batches keep offsets,
- * timestamps, producer and compression.
+ * <p>Records of aborted transactions are removed immediately. The following are retained:
+ *
+ * <ul>
+ *   <li>The latest record of each key in the range that the offset map covers, and everything after
+ *       that range.
+ *   <li>A tombstone or marker, until {@code delete.retention.ms} after a compaction first found no
+ *       other records of its key or transaction.
+ *   <li>The last batch of each active producer, empty if necessary, to preserve its sequence
+ *       number.
+ *   <li>The first batch of each leader epoch, empty if necessary. A follower derives its epoch
+ *       history from the batches, and if an epoch seemed to start later than it did, a returning
+ *       replica could keep records that were never committed.
+ * </ul>
+ *
+ * <p>Batches keep their offsets, timestamps, producer and compression type.
  */
 public final class LogCompactor {
 
-  /** Preset of {@code log.cleaner.dedupe.buffer.size}; Kafka's is 128 MB. */
+  /** The default of {@code log.cleaner.dedupe.buffer.size}. Kafka's default is 128 MB. */
   public static final long DEDUPE_BUFFER_BYTES_DEFAULT = 16L << 20;
 
-  /** Bytes read at a time; a larger batch is read whole. */
+  /** The size of one read. A larger batch is read in full. */
   private static final int READ_BYTES = 256 << 10;
 
   private final Path directory;
@@ -51,8 +59,10 @@ public final class LogCompactor {
   private final CompactionPace pace;
 
   /**
-   * @param directory of the partition
-   * @param dedupeBufferBytes bound of the offset map's memory
+   * Creates a compactor.
+   *
+   * @param directory the partition's directory
+   * @param dedupeBufferBytes the memory limit of the offset map
    */
   public LogCompactor(
       Path directory, LogConfig config, long dedupeBufferBytes, CompactionPace pace) {
@@ -62,19 +72,22 @@ public final class LogCompactor {
     this.pace = pace;
   }
 
-  /** Puts a finished segment in place; runs on the log's owner, which the compactor waits for. */
+  /** Swaps a compacted segment into the log on the owner thread, while the compactor waits. */
   @FunctionalInterface
   public interface Swapper {
 
     /**
-     * Does {@link SegmentSwap#commit}, puts the old segments aside, {@link SegmentSwap#finish}.
+     * Calls {@link SegmentSwap#commit}, marks the old segments for deletion, and calls {@link
+     * SegmentSwap#finish}.
      *
-     * @param replacedBaseOffsets of the old segments, ascending; the first is the new one's too
-     * @param endOffset exclusive end of what the new segment stands for
-     * @param compactedOffset exclusive end of the records and markers that the result depends on
+     * @param replacedBaseOffsets the ascending base offsets of the old segments; the new segment
+     *     has the first
+     * @param endOffset the exclusive end of the range that the new segment covers
+     * @param compactedOffset the exclusive end of the records and markers that the result depends
+     *     on
      * @param purgedOffset the offset after the last expired tombstone or marker that was removed
      *     from these segments, or 0 if there was none
-     * @return false when the log no longer has these segments (truncated, deleted): stop
+     * @return false to stop the compaction because the segments were truncated or deleted
      */
     boolean swap(
         List<Long> replacedBaseOffsets, long endOffset, long compactedOffset, long purgedOffset)
@@ -82,14 +95,15 @@ public final class LogCompactor {
   }
 
   /**
-   * How a compaction ended.
+   * The result of a compaction.
    *
-   * @param cleanedToOffset exclusive: the new checkpoint; where the run began when it was stopped
-   * @param completed false when it was stopped
-   * @param bytesRead of the segments rewritten
-   * @param bytesWritten to the new segments
-   * @param keys number of keys that the offset map held
-   * @param mapFull true when the offset map was too small for the whole dirty part
+   * @param cleanedToOffset the new checkpoint (exclusive), or the run's starting offset if it was
+   *     stopped
+   * @param completed false if the compaction was stopped
+   * @param bytesRead the bytes read from the rewritten segments
+   * @param bytesWritten the bytes written to the new segments
+   * @param keys the number of keys in the offset map
+   * @param mapFull whether the offset map was too small for the whole dirty range
    */
   public record Outcome(
       long cleanedToOffset,
@@ -100,15 +114,16 @@ public final class LogCompactor {
       boolean mapFull) {}
 
   /**
-   * Compacts.
+   * Compacts the cleanable range of a log.
    *
-   * @param candidate what {@link CompactionPlanner} chose
-   * @param producers the last batch of each known producer, taken after the candidate's bounds
-   * @param purgeLimit tombstones and markers at and after this offset stay, even if they expired
+   * @param candidate the log and range that {@link CompactionPlanner} chose
+   * @param producers the last batch of each known producer, captured after the candidate's bounds
+   * @param purgeLimit tombstones and markers at and after this offset are retained even if they
+   *     expired
    * @param highWatermark the high watermark when the candidate was chosen
-   * @param nowMs wall-clock time of the whole run
-   * @throws IOException when a segment is damaged or cannot be read or written: nothing is lost,
-   *     but the log should not be compacted again before somebody has looked at it
+   * @param nowMs the wall-clock time to use for the whole run
+   * @throws IOException if a segment is corrupt or cannot be read or written. No data is lost, but
+   *     the log should not be compacted again until an operator has investigated.
    */
   public Outcome compact(
       CompactionPlanner.Candidate candidate,
@@ -135,7 +150,7 @@ public final class LogCompactor {
         swapped = run.rewrite(group, transactions, compactedOffset, swapper);
       } finally {
         if (!swapped) {
-          // Also after a failure: on a full disk this is space that others wait for.
+          // Clean up after a failure too, because on a full disk other logs need the space.
           SegmentSwap.deleteCleaned(directory, group.getFirst().baseOffset());
         }
       }
@@ -146,7 +161,9 @@ public final class LogCompactor {
     return run.completed();
   }
 
-  /** Those of all segments: the marker may lie far behind the last segment to be compacted. */
+  /**
+   * Reads the indexes of all segments, because a marker may come long after the compacted range.
+   */
   private static List<TransactionIndex.Entry> abortedTransactions(List<CompactionSource> sources)
       throws IOException {
     List<TransactionIndex.Entry> entries = new ArrayList<>();
@@ -162,7 +179,7 @@ public final class LogCompactor {
     return entries;
   }
 
-  /** One run: what is known of the dirty part, and the figures. */
+  /** The offset map and statistics of one compaction run. */
   private final class Run {
     private final CompactionPlanner.Candidate candidate;
     private final Map<Long, ProducerStates.LastBatch> producers;
@@ -174,7 +191,7 @@ public final class LogCompactor {
     private ByteBuffer readBuffer = ByteBuffer.allocate(READ_BYTES);
     private ByteBuffer writeBuffer = ByteBuffer.allocate(READ_BYTES);
 
-    /** Exclusive end of what the map knows. */
+    /** The exclusive end of the range that the offset map covers. */
     private long endOffset;
 
     /** The offset after the last record that was purged from the current group, or 0. */
@@ -213,7 +230,7 @@ public final class LogCompactor {
       return new Outcome(endOffset, true, bytesRead, bytesWritten, newest.size(), mapFull);
     }
 
-    /** Notes the newest offset of each key in the dirty part, as far as memory goes. */
+    /** Records the latest offset of each key in the dirty range, until the map is full. */
     boolean buildMap(List<CompactionSource> sources) throws IOException {
       CompactionTransactions transactions = null;
       for (int i = 0; i < sources.size(); i++) {
@@ -225,7 +242,7 @@ public final class LogCompactor {
         }
         CompactionSource source = sources.get(i);
         if (transactions == null) {
-          // What was aborted before says nothing about later transactions of the same producer.
+          // Ignore earlier aborts, which do not apply to later transactions of the same producer.
           transactions =
               new CompactionTransactions(
                   aborted.stream()
@@ -247,7 +264,7 @@ public final class LogCompactor {
                           + source.logFile()
                           + " do not fit into log.cleaner.dedupe.buffer.size, "
                           + dedupeBufferBytes
-                          + " bytes: raise it");
+                          + " bytes; increase that setting");
                 }
                 return true;
               }
@@ -263,7 +280,7 @@ public final class LogCompactor {
       return true;
     }
 
-    /** False when the map has no room for all keys of the batch. */
+    /** Adds the keys of a batch to the map. Returns false if they do not all fit. */
     private boolean note(MutableRecordBatch batch, CompactionTransactions transactions)
         throws IOException {
       if (batch.isControlBatch()) {
@@ -277,7 +294,7 @@ public final class LogCompactor {
               if (!newest.put(record.key(), record.offset())) {
                 return false;
               }
-              // As far as this the map can be relied on, even if the batch does not fit in whole.
+              // The map is complete up to here, even if the rest of the batch does not fit.
               endOffset = record.offset() + 1;
             }
           }
@@ -289,7 +306,7 @@ public final class LogCompactor {
       return true;
     }
 
-    /** Writes and swaps in the segment that takes the place of a group; false when stopped. */
+    /** Writes the segment that replaces a group and swaps it in. Returns false if stopped. */
     boolean rewrite(
         List<CompactionSource> group,
         CompactionTransactions transactions,
@@ -373,13 +390,13 @@ public final class LogCompactor {
     }
   }
 
-  /** Which batches and records stay; kafka-clients does the rewriting. */
+  /** Decides which batches and records to retain. The kafka-clients library does the rewriting. */
   private final class Retention extends RecordFilter {
     private final Run run;
     private final CompactionTransactions transactions;
     private final CompactedSegmentWriter writer;
 
-    /** Whether the records of the batch asked about last go, whatever their keys. */
+    /** Whether all records of the current batch are dropped, regardless of their keys. */
     private boolean dropsRecords;
 
     Retention(Run run, CompactionTransactions transactions, CompactedSegmentWriter writer) {
@@ -457,7 +474,7 @@ public final class LogCompactor {
         return true;
       }
       if (!record.hasKey()) {
-        // Written before the topic became compacted: there is nothing to compact it by.
+        // A record without a key predates the topic's compaction policy and is dropped.
         return false;
       }
       boolean newest = record.offset() >= run.newest.get(record.key());

@@ -15,48 +15,53 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Puts a compacted segment in the place of the segments it was made from, so that a crash at any
- * step leaves, after {@link #recover}, either all the old ones or the new one.
+ * Atomically replaces segments with their compacted version. After a crash at any step, {@link
+ * #recover} leaves either all the old segments or the new one.
  *
  * <ol>
- *   <li>The new segment is whole and forced to disk as {@code .cleaned} files. A crash: they are
- *       deleted.
- *   <li>{@link #commit}: they become {@code .swap} files, the log file last. Once there is a {@code
- *       .log.swap}, the new segment counts. A crash before: all are deleted.
- *   <li>The caller puts the old segments aside (renames them to {@code .deleted}, or deletes them).
- *   <li>{@link #finish}: the {@code .swap} files take their final names, the log file last. A crash
- *       meanwhile: {@link #recover} does steps 3 and 4 again.
+ *   <li>The new segment is written and synced as {@code .cleaned} files. Recovery deletes these.
+ *   <li>{@link #commit} renames them to {@code .swap} files, the log file last. The swap is
+ *       committed once the {@code .log.swap} file exists. Before that, recovery deletes all the new
+ *       files.
+ *   <li>The caller renames the old segments to {@code .deleted} or deletes them.
+ *   <li>{@link #finish} gives the {@code .swap} files their final names, the log file last. After a
+ *       crash, {@link #recover} repeats steps 3 and 4.
  * </ol>
  *
- * Steps 2 to 4 belong to the owner of the log. Kafka's protocol and file names.
+ * <p>Steps 2 to 4 run on the log's owner thread. The protocol and file names are the same as
+ * Kafka's.
  */
 public final class SegmentSwap {
 
-  /** In the order in which they are renamed: the log file is what decides, so it is the last. */
+  /**
+   * The file types in renaming order. The log file is last, because its rename is the commit point.
+   */
   private static final List<String> KINDS =
       List.of(LogFiles.OFFSET_INDEX, LogFiles.TIME_INDEX, LogFiles.TRANSACTION_INDEX, LogFiles.LOG);
 
   private SegmentSwap() {}
 
-  /** Whether there is something for {@link #recover} to do in a directory with a file so called. */
+  /** Returns whether a file name indicates an interrupted swap that requires {@link #recover}. */
   public static boolean isUnfinished(String fileName) {
     return LogFiles.offsetOf(fileName) >= 0
         && (fileName.endsWith(LogFiles.CLEANED) || fileName.endsWith(LogFiles.SWAP));
   }
 
-  /** Makes the {@code .cleaned} segment with this base offset the one that counts. */
+  /** Commits the {@code .cleaned} segment with the given base offset. */
   public static void commit(Path directory, long baseOffset) throws IOException {
     commit(directory, baseOffset, () -> {});
   }
 
   /**
-   * @param beforeEachStep lets a test end the process, so to speak, anywhere
+   * Commits a segment, with a test hook.
+   *
+   * @param beforeEachStep lets a test simulate a crash before any step
    */
   public static void commit(Path directory, long baseOffset, Runnable beforeEachStep)
       throws IOException {
     for (String kind : KINDS) {
       if (kind.equals(LogFiles.LOG)) {
-        // The indexes' new names must be on disk before the name that makes them count.
+        // The renamed indexes must be durable before the rename that commits the swap.
         AtomicFileWriter.syncDirectory(directory);
       }
       beforeEachStep.run();
@@ -65,13 +70,15 @@ public final class SegmentSwap {
     AtomicFileWriter.syncDirectory(directory);
   }
 
-  /** Gives the committed segment its final names. The old ones are out of the way by now. */
+  /** Renames the committed segment to its final names. The old segments must have been removed. */
   public static void finish(Path directory, long baseOffset) throws IOException {
     finish(directory, baseOffset, () -> {});
   }
 
   /**
-   * @param beforeEachStep as for commit
+   * Finishes a swap, with a test hook.
+   *
+   * @param beforeEachStep lets a test simulate a crash before any step
    */
   public static void finish(Path directory, long baseOffset, Runnable beforeEachStep)
       throws IOException {
@@ -90,7 +97,7 @@ public final class SegmentSwap {
     AtomicFileWriter.syncDirectory(directory);
   }
 
-  /** Deletes what an unfinished compaction has left of a segment. */
+  /** Deletes the {@code .cleaned} files that an unfinished compaction left for a segment. */
   static void deleteCleaned(Path directory, long baseOffset) throws IOException {
     for (String kind : KINDS) {
       Files.deleteIfExists(LogFiles.file(directory, baseOffset, kind + LogFiles.CLEANED));
@@ -98,10 +105,10 @@ public final class SegmentSwap {
   }
 
   /**
-   * Before a log is opened: completes swaps that had been committed, removes all else that a
-   * compaction left behind.
+   * Completes committed swaps and deletes all other files left by compaction. Must be called before
+   * the log is opened.
    *
-   * @return base offsets of the segments that were swapped in now
+   * @return the base offsets of the segments that this call swapped in
    */
   public static List<Long> recover(Path directory) throws IOException {
     List<Long> committed = new ArrayList<>();
@@ -135,9 +142,9 @@ public final class SegmentSwap {
   }
 
   /**
-   * Deletes the old segments that the new one covers. One at its end whose records have all been
-   * compacted away is not recognised and stays: its records are outdated, but still right, and the
-   * next compaction drops them again.
+   * Deletes the old segments that the new one covers. A trailing old segment whose records were all
+   * compacted away is not detected and remains. Its records are superseded but valid, and the next
+   * compaction removes them again.
    */
   private static void deleteReplaced(Path directory, long baseOffset, long endOffset)
       throws IOException {
@@ -155,7 +162,7 @@ public final class SegmentSwap {
     }
   }
 
-  /** Offset after the last batch of a log file. */
+  /** Returns the offset after the last batch of a log file. */
   private static long endOffset(Path logFile, long baseOffset) throws IOException {
     long endOffset = baseOffset;
     try (FileChannel channel = FileChannel.open(logFile, StandardOpenOption.READ)) {
@@ -166,13 +173,12 @@ public final class SegmentSwap {
         header.clear();
         while (header.hasRemaining()) {
           if (channel.read(header, position + header.position()) < 0) {
-            throw new IOException(logFile + " ended while it was read");
+            throw new IOException(logFile + " ended unexpectedly");
           }
         }
         int batchBytes = BatchLayout.sizeBytes(header, 0);
         if (batchBytes < BatchLayout.HEADER_BYTES || position + batchBytes > size) {
-          throw new IOException(
-              logFile + " is damaged at byte " + position + ": no whole batch is there");
+          throw new IOException(logFile + " is corrupt at byte " + position + ": incomplete batch");
         }
         endOffset = BatchLayout.lastOffset(header, 0) + 1;
         position += batchBytes;

@@ -5,12 +5,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * A limit in bytes per second for one compaction thread, {@code
- * log.cleaner.io.max.bytes.per.second}; any thread may change or stop it.
+ * Limits one compaction thread to {@code log.cleaner.io.max.bytes.per.second}. Any thread may
+ * change the limit or stop the compaction.
  */
 public final class ThrottledPace implements CompactionPace {
 
-  /** Unused allowance is not saved up for longer than this. */
+  /** The longest period for which unused quota accumulates. */
   private static final long SAVED_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
 
   private final Clock clock;
@@ -19,7 +19,9 @@ public final class ThrottledPace implements CompactionPace {
   private volatile boolean stopped;
 
   /**
-   * @param bytesPerSecond above 0; read and written together
+   * Creates a throttle.
+   *
+   * @param bytesPerSecond the positive limit on reads and writes combined
    */
   public ThrottledPace(Clock clock, double bytesPerSecond) {
     this.clock = clock;
@@ -29,12 +31,13 @@ public final class ThrottledPace implements CompactionPace {
 
   private static double checked(double bytesPerSecond) {
     if (!(bytesPerSecond > 0)) {
-      throw new IllegalArgumentException(bytesPerSecond + " bytes per second are no pace");
+      throw new IllegalArgumentException(
+          "The rate in bytes per second must be positive: " + bytesPerSecond);
     }
     return bytesPerSecond;
   }
 
-  /** Another limit from now on, also for who waits already. */
+  /** Changes the limit. The new limit also applies to a thread that is already waiting. */
   public void bytesPerSecond(double newest) {
     bytesPerSecond = checked(newest);
   }
@@ -63,7 +66,9 @@ public final class ThrottledPace implements CompactionPace {
     return false;
   }
 
-  /** Makes the compaction stop at its next piece of work; within about 0.1 s when it waits. */
+  /**
+   * Stops the compaction at its next unit of work, or within about 0.1 s if it is being throttled.
+   */
   public void stop() {
     stopped = true;
   }

@@ -1,6 +1,6 @@
 /**
- * Compaction: which segments are worth it, which records stay, and how the result takes the place
- * of what it was made from.
+ * Log compaction, which selects the segments to clean, decides which records to retain, and swaps
+ * the compacted segments into the log.
  */
 @NullMarked
 package io.milena.log.compaction;

@@ -1,12 +1,14 @@
 package io.milena.log.producer;
 
 /**
- * What a partition remembers of a producer, for people who look into it.
+ * The state of a producer in a partition, as reported to operators.
  *
- * @param lastSequence of its newest record, or -1 when there is none in this epoch
- * @param lastTimestampMs of its newest batch, or -1
- * @param coordinatorEpoch of who wrote its last transaction marker, or -1
- * @param openTransactionFirstOffset or -1 when it has no transaction open
+ * @param lastSequence the sequence number of its latest record, or -1 if there is none in this
+ *     epoch
+ * @param lastTimestampMs the timestamp of its latest batch, or -1
+ * @param coordinatorEpoch the coordinator epoch of its last transaction marker, or -1
+ * @param openTransactionFirstOffset the first offset of its open transaction, or -1 if there is
+ *     none
  */
 public record ActiveProducer(
     long producerId,

@@ -12,17 +12,17 @@ import java.nio.ByteBuffer;
 import java.util.Collection;
 import org.jspecify.annotations.Nullable;
 
-/** Brings producer state up to date with batches that are in the log. */
+/** Updates the producer state from batches that are in the log. */
 public final class ProducerReplay {
 
   private ProducerReplay() {}
 
-  /** Replays what lies in these segments from the state's end offset on; reads headers only. */
+  /** Replays the given segments from the state's end offset on, reading only the batch headers. */
   public static void replay(Collection<Segment> segments, ProducerStates producers)
       throws IOException {
     Segment previous = null;
     for (Segment segment : segments) {
-      // A segment is of use when the next one begins past the state's end.
+      // A segment must be replayed if the next one starts after the state's end offset.
       if (previous != null && segment.baseOffset() > producers.endOffset()) {
         replay(previous, producers);
       }
@@ -50,10 +50,10 @@ public final class ProducerReplay {
   }
 
   /**
-   * Takes one batch in.
+   * Applies one batch to the producer state.
    *
-   * @param segment where to add an aborted transaction that the batch completes; null when its
-   *     index has it already
+   * @param segment the segment that indexes a transaction aborted by this batch, or null if the
+   *     transaction is already indexed
    */
   public static void note(
       ProducerStates producers, @Nullable Segment segment, ByteBuffer batch, int position)

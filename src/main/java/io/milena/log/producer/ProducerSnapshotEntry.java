@@ -6,18 +6,19 @@ import static io.milena.log.producer.ProducerStateEntry.NO_OFFSET;
 import java.util.List;
 
 /**
- * One batch of a producer in a snapshot file. A producer has one for each batch that is remembered,
- * the oldest first: a client may send any of them again after a restart. Kafka writes the newest
- * only; where it reads several, that one wins.
+ * One batch of a producer in a snapshot file. A snapshot has an entry for each cached batch, oldest
+ * first, because a client may retry any of them after a restart. Kafka writes only the latest
+ * batch, and uses the latest if it reads several.
  *
- * @param producerId of the producer
- * @param epoch its current epoch
- * @param lastSequence of the batch, or -1
- * @param lastOffset of the batch, or -1 when there is no batch in this epoch
- * @param offsetDelta last less first sequence of the batch
- * @param timestampMs of the batch; in the newest, of the last entry written by or for the producer
- * @param coordinatorEpoch of the last end marker, or -1
- * @param openTransactionFirstOffset or -1
+ * @param producerId the producer ID
+ * @param epoch the producer's current epoch
+ * @param lastSequence the last sequence number of the batch, or -1
+ * @param lastOffset the last offset of the batch, or -1 if there is no batch in this epoch
+ * @param offsetDelta the batch's last sequence number minus its first
+ * @param timestampMs the batch's timestamp; in the latest entry, that of the producer's last batch
+ *     or marker
+ * @param coordinatorEpoch the coordinator epoch of the last transaction marker, or -1
+ * @param openTransactionFirstOffset the first offset of the open transaction, or -1
  */
 record ProducerSnapshotEntry(
     long producerId,
@@ -29,11 +30,12 @@ record ProducerSnapshotEntry(
     int coordinatorEpoch,
     long openTransactionFirstOffset) {
 
-  /** Adds what a snapshot keeps of a producer. */
+  /** Adds the entries for a producer to a snapshot. */
   static void add(ProducerStateEntry producer, List<ProducerSnapshotEntry> snapshot) {
     int forgotten = producer.forgottenSequences();
     if (forgotten > 0 && producer.batchCount() == BATCHES_MAX) {
-      // As one batch, which reading the others pushes out again.
+      // Store the evicted sequences as one batch, which is evicted again when the others are
+      // loaded.
       snapshot.add(
           of(
               producer,
@@ -78,7 +80,7 @@ record ProducerSnapshotEntry(
         producer.openTransactionFirstOffset);
   }
 
-  /** Gives this to a producer that has what came before it in the snapshot. */
+  /** Applies this entry to a producer. Entries must be applied in snapshot order. */
   void restore(ProducerStateEntry producer) {
     producer.enterEpoch(epoch);
     if (lastOffset >= 0) {

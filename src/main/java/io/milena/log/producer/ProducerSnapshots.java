@@ -22,20 +22,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The producer snapshot files of one partition, in Kafka's format, so that opening a log need not
- * read it from its start. The name of a file is the offset (exclusive) up to which it reflects the
- * log, in 20 digits, and {@code .snapshot}.
+ * The producer snapshot files of one partition, in Kafka's format. They avoid replaying a log from
+ * its start when it is opened. A file name consists of the exclusive end offset that the snapshot
+ * covers, in 20 digits, and {@code .snapshot}.
  *
  * <pre>
  *  0 version      int16   1
  *  2 CRC-32C      uint32  of everything from byte 6
  *  6 entries      int32
- * 10 for each of them, 46 bytes:
+ * 10 for each entry, 46 bytes:
  *    producer id int64, epoch int16, last sequence int32, last offset int64, offset delta int32,
  *    timestamp int64, coordinator epoch int32, first offset of the open transaction int64
  * </pre>
  *
- * Upstream: ProducerSnapshot.json, ProducerStateManager. Owned by one thread.
+ * <p>This corresponds to Kafka's ProducerSnapshot.json and ProducerStateManager. This class is not
+ * thread-safe.
  */
 public final class ProducerSnapshots {
 
@@ -51,19 +52,19 @@ public final class ProducerSnapshots {
 
   private final Path directory;
 
-  /** Shared and empty until there is one, as for most partitions. */
+  /** A shared empty set until the first snapshot, because most partitions have none. */
   private NavigableSet<Long> offsets = Collections.emptyNavigableSet();
 
   private ProducerSnapshots(Path directory) {
     this.directory = directory;
   }
 
-  /** Lists the snapshots in a partition's directory; reads none of them yet. */
+  /** Lists the snapshots in a partition's directory without reading them. */
   public static ProducerSnapshots open(Path directory) throws IOException {
     return of(directory, LogFiles.names(directory));
   }
 
-  /** The snapshots among the files of the given names. */
+  /** Finds the snapshots among the given file names. */
   public static ProducerSnapshots of(Path directory, Collection<String> names) {
     ProducerSnapshots snapshots = new ProducerSnapshots(directory);
     for (String name : names) {
@@ -77,7 +78,7 @@ public final class ProducerSnapshots {
     return snapshots;
   }
 
-  /** Offsets of the snapshots there are, ascending. */
+  /** Returns the offsets of the existing snapshots in ascending order. */
   public List<Long> offsets() {
     return List.copyOf(offsets);
   }
@@ -87,9 +88,9 @@ public final class ProducerSnapshots {
   }
 
   /**
-   * Writes the state as of its end offset, unless that snapshot exists.
+   * Writes a snapshot at the state's end offset, unless it already exists.
    *
-   * @param sync whether to force it to disk; a torn file is recognised and dropped in any case
+   * @param sync whether to sync the file; a torn file is detected and deleted in either case
    */
   public void take(ProducerStates states, boolean sync) throws IOException {
     long offset = states.endOffset();
@@ -121,13 +122,13 @@ public final class ProducerSnapshots {
   }
 
   /**
-   * Brings the states to the newest snapshot within the log. Snapshots outside of the log and
-   * damaged ones are deleted. The caller then replays the log from {@link
-   * ProducerStates#endOffset()} to {@code logEndOffset}.
+   * Loads the latest snapshot within the log's range, and deletes snapshots that are out of range
+   * or corrupt. The caller must then replay the log from {@link ProducerStates#endOffset()} to
+   * {@code logEndOffset}.
    *
-   * @param logStartOffset a snapshot at or before it says nothing about the log
-   * @param logEndOffset inclusive bound of the snapshots that are of use
-   * @param expirationMs producers silent for so long are left out
+   * @param logStartOffset the exclusive lower bound of usable snapshots
+   * @param logEndOffset the inclusive upper bound of usable snapshots
+   * @param expirationMs producers that have been idle for this long are not loaded
    */
   public void reload(
       ProducerStates states, long logStartOffset, long logEndOffset, long nowMs, long expirationMs)
@@ -144,7 +145,7 @@ public final class ProducerSnapshots {
         return;
       } catch (CorruptSnapshotException e) {
         LOG.warn(
-            "Producer snapshot {} is damaged ({}): deleted, its content is rebuilt from the log",
+            "Deleting corrupt producer snapshot {} ({}); the state is rebuilt from the log",
             file(offset),
             e.getMessage());
         delete(offset);
@@ -153,23 +154,21 @@ public final class ProducerSnapshots {
     states.reset(logStartOffset);
   }
 
-  /** Deletes the snapshots past an offset: the log has given up what they reflect. */
+  /** Deletes the snapshots after an offset to which the log was truncated. */
   public void deleteAfter(long offset) throws IOException {
     for (long newer : List.copyOf(offsets.tailSet(offset, false))) {
       delete(newer);
     }
   }
 
-  /** Deletes the snapshots before an offset: the log does not reach back to them. */
+  /** Deletes the snapshots before an offset, which the log no longer covers. */
   void deleteBefore(long offset) throws IOException {
     for (long old : List.copyOf(offsets.headSet(offset, false))) {
       delete(old);
     }
   }
 
-  /**
-   * Keeps the snapshots at the base offsets of segments, and the newest of all; deletes the others.
-   */
+  /** Deletes all snapshots except the latest one and those at segment base offsets. */
   public void retain(Collection<Long> segmentBaseOffsets) throws IOException {
     Set<Long> kept = new HashSet<>(segmentBaseOffsets);
     for (long offset : offsets()) {
@@ -249,7 +248,7 @@ public final class ProducerSnapshots {
     return (int) crc.getValue();
   }
 
-  /** A snapshot file that cannot be believed. */
+  /** Thrown if a snapshot file is corrupt. */
   public static final class CorruptSnapshotException extends Exception {
     CorruptSnapshotException(String message) {
       super(message);

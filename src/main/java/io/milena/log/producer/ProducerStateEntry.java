@@ -4,20 +4,22 @@ import io.milena.log.batch.MarkerReader;
 import java.util.Arrays;
 
 /**
- * What a partition knows of one idempotent or transactional producer: its epoch and its last
- * batches, newest last. Mutable, owned by {@link ProducerStates}.
+ * The state of one idempotent or transactional producer in a partition: its epoch and its most
+ * recent batches, newest last. It is mutable and owned by {@link ProducerStates}.
  *
- * <p>There may be very many of them, so the batches lie in one array that starts small.
+ * <p>There may be very many producers, so the batches are packed into one array that starts small.
  */
 final class ProducerStateEntry {
 
   /**
-   * Batches remembered to recognise duplicates: the five that a client may have in flight, and the
-   * one before them, with which the log goes on when it gives up those five.
+   * The number of batches cached to detect duplicates: the five that a client may have in flight,
+   * plus the preceding one, which becomes the latest if those five are truncated.
    */
   static final int BATCHES_MAX = 6;
 
-  /** Half of all sequences: what seems to be further back than that is ahead. */
+  /**
+   * Half of the sequence space. A sequence that appears to be further behind is treated as ahead.
+   */
   private static final int CONTINUOUS_MAX = Integer.MAX_VALUE / 2;
 
   static final short NO_EPOCH = -1;
@@ -25,7 +27,7 @@ final class ProducerStateEntry {
   static final long NO_OFFSET = -1;
   static final long NO_TIMESTAMP = -1;
 
-  /** A batch takes three longs: last sequence and offset delta packed, last offset, timestamp. */
+  /** The longs of a batch: last sequence and offset delta (packed), last offset, and timestamp. */
   private static final int LONGS_PER_BATCH = 3;
 
   final long producerId;
@@ -33,15 +35,15 @@ final class ProducerStateEntry {
   int coordinatorEpoch = MarkerReader.NO_COORDINATOR_EPOCH;
   long lastTimestampMs = NO_TIMESTAMP;
 
-  /** First offset of the open transaction, or {@link #NO_OFFSET}. */
+  /** The first offset of the open transaction, or {@link #NO_OFFSET}. */
   long openTransactionFirstOffset = NO_OFFSET;
 
   private long[] batches = new long[LONGS_PER_BATCH];
   private int batchCount;
 
   /**
-   * How many records up to the newest this log is known to have taken in one sequence, without a
-   * gap.
+   * The number of records, ending with the latest, that are known to have been appended without a
+   * sequence gap.
    */
   private int continuous;
 
@@ -58,7 +60,7 @@ final class ProducerStateEntry {
     return batchCount == 0;
   }
 
-  /** Takes a new epoch, which forgets the batches of the old one. */
+  /** Sets the epoch. If it changes, the cached batches are discarded. */
   void enterEpoch(short newEpoch) {
     if (newEpoch != epoch) {
       epoch = newEpoch;
@@ -85,9 +87,9 @@ final class ProducerStateEntry {
   }
 
   /**
-   * Forgets the batches from an offset on, which the log gives up.
+   * Discards the batches at and after an offset to which the log is truncated.
    *
-   * @return false when nothing is known of what came before them
+   * @return false if no earlier batch is cached, so that the resulting state is unknown
    */
   boolean truncateTo(long endOffset) {
     if (lastDataOffset() < endOffset) {
@@ -111,7 +113,7 @@ final class ProducerStateEntry {
     return true;
   }
 
-  /** Index of the remembered batch with exactly these sequences, or -1. */
+  /** Returns the index of the cached batch with exactly these sequence numbers, or -1. */
   int indexOf(int baseSequence, int lastSequence) {
     for (int i = 0; i < batchCount; i++) {
       if (lastSequenceOf(i) == lastSequence && baseSequenceOf(i) == baseSequence) {
@@ -121,7 +123,7 @@ final class ProducerStateEntry {
     return -1;
   }
 
-  /** Whether the log took a batch with these sequences in before those that are remembered. */
+  /** Returns whether a batch with these sequence numbers was appended before the cached batches. */
   boolean tookBefore(int baseSequence, int lastSequence) {
     if (batchCount == 0) {
       return false;
@@ -132,14 +134,14 @@ final class ProducerStateEntry {
         && sinceLast + sequencesBetween(baseSequence, lastSequence) <= continuous;
   }
 
-  /** How many records the log took in before the remembered batches, in one sequence with them. */
+  /** Returns how many records precede the cached batches without a sequence gap. */
   int forgottenSequences() {
     return batchCount == 0
         ? 0
         : (int) Math.max(0, continuous - sequencesBetween(baseSequenceOf(0), lastSequence()));
   }
 
-  /** How many sequences there are from one to another, both counted. */
+  /** Returns the number of sequence numbers in an inclusive range. */
   private static long sequencesBetween(int from, int to) {
     return decrementSequence(to, from) + 1L;
   }
@@ -184,7 +186,7 @@ final class ProducerStateEntry {
     return openTransactionFirstOffset != NO_OFFSET;
   }
 
-  /** The sequence {@code by} after {@code sequence}: after the largest int comes 0. */
+  /** Adds to a sequence number, wrapping from {@code Integer.MAX_VALUE} to 0. */
   static int incrementSequence(int sequence, int by) {
     return (int) (((long) sequence + by) & Integer.MAX_VALUE);
   }

@@ -28,21 +28,22 @@ import org.apache.kafka.common.record.internal.RecordBatch;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The producers that a partition knows: what makes a retried batch be stored once (KIP-98) and what
- * says where the first open transaction begins. Pure: no files, no clock; owned by one thread.
+ * The producer state of a partition, which deduplicates retried batches (KIP-98) and tracks the
+ * first open transaction. This class accesses neither files nor a clock, and is not thread-safe.
  *
- * <p>A leader asks {@link #check} before it appends; everybody who has written or read a batch, in
- * offset order, tells {@link #update}, which accepts whatever is in the log. {@link
- * ProducerSnapshots} keeps the state on disk.
+ * <p>A leader calls {@link #check} before it appends a batch. Every batch that is appended or
+ * replayed must be passed to {@link #update} in offset order, which accepts anything that is in the
+ * log. {@link ProducerSnapshots} persists the state.
  *
- * <p>The number of producers is bounded by expiry only ({@code producer.id.expiration.ms}), as in
- * Kafka: call {@link #removeExpired} now and then. A producer costs about 120 bytes with one batch.
+ * <p>As in Kafka, only expiration ({@code producer.id.expiration.ms}) bounds the number of
+ * producers, so {@link #removeExpired} must be called periodically. A producer with one batch takes
+ * about 120 bytes.
  */
 public final class ProducerStates {
 
   private final ProducerTable producers = new ProducerTable();
 
-  // Both are shared and empty until there is a transaction: most partitions never have one.
+  // Both maps are shared empty instances until the first transaction; most partitions have none.
 
   /** Open transactions by first offset; the value is the producer id. */
   private NavigableMap<Long, Long> open = Collections.emptyNavigableMap();
@@ -53,22 +54,22 @@ public final class ProducerStates {
   private final Verifications verifications = new Verifications();
   private long endOffset;
 
-  /** Nothing known, for a log that starts at this offset. */
+  /** Creates an empty state for a log that starts at the given offset. */
   public ProducerStates(long startOffset) {
     this.endOffset = startOffset;
   }
 
   /**
-   * Says whether a leader may append a batch. Changes nothing that is in the log.
+   * Checks whether a leader may append a batch, without applying it.
    *
-   * @param buffer holds a valid batch of format 2
-   * @param position of the batch in the buffer
-   * @return null when it may; {@link AppendOutcome.Duplicate} when the log holds it already; {@link
-   *     AppendOutcome.Unverified} when it would begin a transaction; else {@link
+   * @param buffer a buffer with a valid batch in format v2
+   * @param position the position of the batch in the buffer
+   * @return null if the batch may be appended; {@link AppendOutcome.Duplicate} if it is already in
+   *     the log; {@link AppendOutcome.Unverified} if it would start a transaction; otherwise {@link
    *     AppendOutcome.Rejected} with OUT_OF_ORDER_SEQUENCE_NUMBER, INVALID_PRODUCER_EPOCH,
-   *     INVALID_TXN_STATE or TRANSACTION_COORDINATOR_FENCED. Kafka no longer answers
-   *     UNKNOWN_PRODUCER_ID here: an unknown producer may start with any sequence (KIP-360), unless
-   *     it gets a new epoch with each transaction.
+   *     INVALID_TXN_STATE or TRANSACTION_COORDINATOR_FENCED. As in current Kafka,
+   *     UNKNOWN_PRODUCER_ID is never returned: an unknown producer may start at any sequence number
+   *     (KIP-360), unless its epoch is bumped with each transaction.
    */
   public @Nullable AppendOutcome check(ByteBuffer buffer, int position, AppendOrigin origin) {
     long producerId = BatchLayout.producerId(buffer, position);
@@ -90,7 +91,9 @@ public final class ProducerStates {
     return begins ? checkFirst(refusal, buffer, position, origin) : refusal;
   }
 
-  /** Where each transaction has its own epoch, the log cannot have forgotten earlier batches. */
+  /**
+   * With an epoch per transaction, earlier batches cannot have expired, so the sequence must be 0.
+   */
   private static @Nullable AppendOutcome checkUnknown(
       ByteBuffer buffer, int position, AppendOrigin origin) {
     int sequence = BatchLayout.baseSequence(buffer, position);
@@ -99,16 +102,16 @@ public final class ProducerStates {
             Errors.OUT_OF_ORDER_SEQUENCE_NUMBER,
             "the first batch of producer "
                 + BatchLayout.producerId(buffer, position)
-                + " came with sequence "
+                + " has sequence "
                 + sequence
-                + ": its transaction begins with 0")
+                + ", but a transaction must start at sequence 0")
         : null;
   }
 
   /**
-   * Says whether a batch may begin a transaction. Clients send further batches without waiting for
-   * an answer to the first: while the coordinator is asked about that one, they are to ask as well,
-   * and come behind it.
+   * Checks whether a batch may start a transaction. Clients send more batches without waiting for
+   * the response to the first. While the first is being verified with the coordinator, the later
+   * ones must be verified too, and appended after it.
    */
   private @Nullable AppendOutcome checkFirst(
       @Nullable AppendOutcome refusal, ByteBuffer buffer, int position, AppendOrigin origin) {
@@ -123,7 +126,7 @@ public final class ProducerStates {
                   + sequence
                   + " of producer "
                   + producerId
-                  + " came before an earlier one, which is still missing")
+                  + " arrived before an earlier batch that has not been appended yet")
           : refusal;
     }
     boolean mayFollow =
@@ -136,9 +139,10 @@ public final class ProducerStates {
   }
 
   /**
-   * A coordinator will write within a producer's transaction, if that is still the one of now.
+   * Registers that a coordinator will write as part of a producer's current transaction.
    *
-   * @return the verification by which it may begin it here
+   * @return the verification ID that allows the write to start the transaction in this partition,
+   *     as long as the transaction is still the current one
    */
   public long expectTransaction(long producerId, short epoch) {
     return verifications.begin(producerId, epoch, 0);
@@ -210,16 +214,16 @@ public final class ProducerStates {
               Errors.OUT_OF_ORDER_SEQUENCE_NUMBER,
               "producer "
                   + entry.producerId
-                  + " begins epoch "
+                  + " started epoch "
                   + epoch
                   + " with sequence "
                   + baseSequence
-                  + ": a new epoch (the last one was "
+                  + ", but a new epoch must start at sequence 0 (the previous epoch was "
                   + entry.epoch
-                  + ") begins with 0");
+                  + ")");
     }
     int last = entry.lastSequence();
-    // After an end marker of a newer epoch the log has no batch of this epoch: begin with 0.
+    // After a marker with a newer epoch, the log has no batch of that epoch, so expect 0.
     int expected = last == NO_SEQUENCE ? 0 : ProducerStateEntry.incrementSequence(last, 1);
     if (baseSequence == expected) {
       return null;
@@ -230,11 +234,10 @@ public final class ProducerStates {
             + entry.producerId
             + " in epoch "
             + epoch
-            + ": "
+            + ": received "
             + baseSequence
-            + " came, "
-            + expected
-            + " is next");
+            + ", expected "
+            + expected);
   }
 
   private static @Nullable AppendOutcome checkMarker(
@@ -248,11 +251,10 @@ public final class ProducerStates {
           Errors.TRANSACTION_COORDINATOR_FENCED,
           "transaction marker for producer "
               + entry.producerId
-              + " comes from coordinator epoch "
+              + " has coordinator epoch "
               + coordinatorEpoch
-              + ", but "
-              + entry.coordinatorEpoch
-              + " has written here");
+              + ", which is older than the current coordinator epoch "
+              + entry.coordinatorEpoch);
     }
     return null;
   }
@@ -270,9 +272,9 @@ public final class ProducerStates {
   }
 
   /**
-   * A batch found no space, and will come again. Where it is the first of its producer those behind
-   * it must wait: any sequence is taken from a producer that is not known, and it would come too
-   * late ever after.
+   * Registers a batch that could not be appended and will be retried. If it is the producer's first
+   * batch, later ones must not overtake it. An unknown producer may start at any sequence number,
+   * after which the retried batch would always be out of order.
    */
   public void expectAgain(ByteBuffer buffer, int position, long nowMs) {
     long producerId = BatchLayout.producerId(buffer, position);
@@ -284,11 +286,12 @@ public final class ProducerStates {
   }
 
   /**
-   * Takes in a batch that is in the log, and moves {@link #endOffset()} past it.
+   * Applies a batch that is in the log, and advances {@link #endOffset()} past it.
    *
-   * @param buffer holds the batch, offsets assigned
-   * @return the transaction it completes, or null. The caller adds an aborted one to the {@link
-   *     TransactionIndex} with {@link #lastStableOffset} and then calls {@link #complete}.
+   * @param buffer a buffer with the batch, whose offsets are assigned
+   * @return the transaction that the batch completes, or null. The caller must add an aborted
+   *     transaction to the {@link TransactionIndex} with {@link #lastStableOffset}, and then call
+   *     {@link #complete}.
    */
   public @Nullable CompletedTransaction update(ByteBuffer buffer, int position) {
     long baseOffset = BatchLayout.baseOffset(buffer, position);
@@ -330,7 +333,7 @@ public final class ProducerStates {
     return completed;
   }
 
-  /** {@link #update(ByteBuffer, int)} for a batch that is read from a file. */
+  /** Like {@link #update(ByteBuffer, int)}, for a batch that was read from a file. */
   public @Nullable CompletedTransaction update(RecordBatch batch) {
     CompletedTransaction completed = null;
     if (batch.hasProducerId()) {
@@ -414,8 +417,8 @@ public final class ProducerStates {
   }
 
   /**
-   * The last stable offset as it will be once this transaction counts as completed: where the next
-   * open one begins, else just past its marker. For the {@link TransactionIndex}.
+   * Returns the last stable offset after a transaction completes, for the {@link TransactionIndex}.
+   * This is the first offset of the next open transaction, or else the offset after the marker.
    */
   public long lastStableOffset(CompletedTransaction completed) {
     for (Map.Entry<Long, Long> transaction : open.entrySet()) {
@@ -433,7 +436,7 @@ public final class ProducerStates {
     open.put(firstOffset, producerId);
   }
 
-  /** Counts a transaction that {@link #update} returned as completed, but not yet replicated. */
+  /** Marks a transaction that {@link #update} returned as completed but not yet replicated. */
   public void complete(CompletedTransaction completed) {
     if (open.isEmpty() || open.remove(completed.firstOffset()) == null) {
       throw new IllegalArgumentException(completed + " was not open");
@@ -444,12 +447,12 @@ public final class ProducerStates {
     unreplicated.put(completed.firstOffset(), completed);
   }
 
-  /** Completed transactions whose marker lies below the high watermark are stable from now on. */
+  /** Marks the completed transactions whose marker is below the high watermark as stable. */
   public void onHighWatermark(long highWatermark) {
     removeUnreplicatedBelow(highWatermark);
   }
 
-  /** The log begins here now: what lies before is stable, or gone. */
+  /** Discards the completed transactions that end below a new log start offset. */
   public void onLogStartOffset(long logStartOffset) {
     removeUnreplicatedBelow(logStartOffset);
     endOffset = Math.max(endOffset, logStartOffset);
@@ -462,8 +465,8 @@ public final class ProducerStates {
   }
 
   /**
-   * Where the first transaction begins that is open, or completed but not replicated. The last
-   * stable offset is this, or the high watermark where that is lower or there is none.
+   * Returns the first offset of the earliest transaction that is open, or completed but not yet
+   * replicated. The last stable offset is the minimum of this offset and the high watermark.
    */
   public OptionalLong firstUnstableOffset() {
     if (open.isEmpty()) {
@@ -477,12 +480,12 @@ public final class ProducerStates {
             : Math.min(open.firstKey(), unreplicated.firstKey()));
   }
 
-  /** Where the first open transaction begins: compaction stops before it. */
+  /** Returns the first offset of the earliest open transaction. Compaction stops before it. */
   public OptionalLong firstUndecidedOffset() {
     return open.isEmpty() ? OptionalLong.empty() : OptionalLong.of(open.firstKey());
   }
 
-  /** Exclusive end of the part of the log that this state reflects. */
+  /** Returns the exclusive end of the part of the log that this state reflects. */
   public long endOffset() {
     return endOffset;
   }
@@ -492,8 +495,8 @@ public final class ProducerStates {
   }
 
   /**
-   * The last sequence of a producer and the offset it has, for compaction, which keeps that batch
-   * even when it is empty; null when the producer is not known or has no batch.
+   * Returns the last batch of a producer, which compaction retains even if it is empty, or null if
+   * the producer is unknown.
    */
   public @Nullable LastBatch lastBatch(long producerId) {
     ProducerStateEntry entry = producers.get(producerId);
@@ -501,12 +504,14 @@ public final class ProducerStates {
   }
 
   /**
-   * @param epoch of the producer
-   * @param lastOffset of its last batch with records, or -1 when there is none in this epoch
+   * The last batch of a producer.
+   *
+   * @param epoch the producer's epoch
+   * @param lastOffset the last offset of its last data batch, or -1 if there is none in this epoch
    */
   public record LastBatch(short epoch, long lastOffset) {}
 
-  /** The last batch of every known producer, as a copy for the compaction thread. */
+  /** Returns the last batch of every known producer, as a copy for the compaction thread. */
   public Map<Long, LastBatch> lastBatches() {
     Map<Long, LastBatch> copy = new java.util.HashMap<>();
     producers.forEach(
@@ -514,7 +519,7 @@ public final class ProducerStates {
     return copy;
   }
 
-  /** Every known producer, in order of id. */
+  /** Returns all known producers, ordered by ID. */
   public List<ActiveProducer> active() {
     List<ActiveProducer> active = new ArrayList<>(producers.size());
     producers.forEach(entry ->
@@ -531,9 +536,9 @@ public final class ProducerStates {
   }
 
   /**
-   * Forgets producers that have no open transaction and wrote nothing for so long.
+   * Removes the producers that have no open transaction and have been idle for too long.
    *
-   * @param expirationMs {@code producer.id.expiration.ms}
+   * @param expirationMs the value of {@code producer.id.expiration.ms}
    */
   public void removeExpired(long nowMs, long expirationMs) {
     producers.removeIf(entry -> isExpired(entry, nowMs, expirationMs));
@@ -544,9 +549,9 @@ public final class ProducerStates {
   }
 
   /**
-   * Forgets what the log gives up from an offset on.
+   * Rolls the state back to an offset to which the log is truncated.
    *
-   * @return false when that takes more than is remembered, and this has to be reset
+   * @return false if the cached batches are not sufficient, in which case the state must be rebuilt
    */
   public boolean truncateTo(long newEndOffset) {
     boolean[] isKnown = {open.isEmpty() && unreplicated.isEmpty()};
@@ -559,7 +564,7 @@ public final class ProducerStates {
     return isKnown[0];
   }
 
-  /** Forgets everything; the log begins (anew) at this offset. */
+  /** Clears the state for a log that starts at the given offset. */
   public void reset(long startOffset) {
     producers.clear();
     open = Collections.emptyNavigableMap();
@@ -568,9 +573,9 @@ public final class ProducerStates {
   }
 
   /**
-   * Takes the state of a snapshot in place of its own, without the producers that have expired.
+   * Replaces the state with that of a snapshot, omitting expired producers.
    *
-   * @param snapshotOffset exclusive end of the log part that the snapshot reflects
+   * @param snapshotOffset the exclusive end of the part of the log that the snapshot reflects
    */
   void load(
       List<ProducerSnapshotEntry> snapshot, long snapshotOffset, long nowMs, long expirationMs) {
@@ -586,7 +591,7 @@ public final class ProducerStates {
     });
   }
 
-  /** What a snapshot keeps of this state: by producer id, the batches of each in their order. */
+  /** Returns the snapshot entries, ordered by producer ID and then by batch. */
   List<ProducerSnapshotEntry> snapshot() {
     List<ProducerSnapshotEntry> entries = new ArrayList<>(producers.size());
     producers.forEach(entry -> ProducerSnapshotEntry.add(entry, entries));
@@ -594,7 +599,7 @@ public final class ProducerStates {
     return entries;
   }
 
-  /** Tests call this after each step. */
+  /** Verifies internal consistency. Tests call this after each step. */
   void checkInvariants() {
     int[] openCount = {0};
     producers.forEach(entry -> {

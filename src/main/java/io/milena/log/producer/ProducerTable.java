@@ -5,14 +5,14 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Producer states by producer id: open addressing with linear probing over the entries themselves,
- * so that a producer costs one array slot and no boxed key. Not thread-safe.
+ * A hash table of producer states by producer ID. It uses open addressing with linear probing, so
+ * that a producer costs one array slot and no boxed key. This class is not thread-safe.
  */
 final class ProducerTable {
 
   private static final int INITIAL_SLOTS = 8;
 
-  /** What a table without producers looks at; too small to be written to. */
+  /** The shared slots of an empty table. The array is too small to ever be written to. */
   private static final @Nullable ProducerStateEntry[] NONE = new @Nullable ProducerStateEntry[1];
 
   private @Nullable ProducerStateEntry[] slots = NONE;
@@ -56,7 +56,7 @@ final class ProducerTable {
     }
   }
 
-  /** Removes what matches; rebuilds the table when there was anything, as it is rare. */
+  /** Removes the matching entries. Removals are rare, so this rebuilds the table. */
   void removeIf(Predicate<ProducerStateEntry> predicate) {
     int kept = 0;
     for (ProducerStateEntry entry : slots) {

@@ -5,21 +5,23 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Producers whose transactions are to begin in this partition, and about which the transaction
- * coordinator is being asked. What is asked for one transaction must not let a late batch into the
- * next: so each question has a number, which is good until the producer's next batch or marker is
- * in the log.
+ * Tracks the producers that are starting a transaction in this partition and whose verification
+ * with the transaction coordinator is pending. A verification for one transaction must not admit a
+ * late batch into the next. Each verification therefore has an ID, which is valid until the
+ * producer's next batch or marker is appended.
  */
 final class Verifications {
 
-  /** The oldest question is forgotten when there are more: its producer has to ask again. */
+  /**
+   * Beyond this limit the oldest verification is evicted, and its producer must be verified again.
+   */
   private static final int PENDING_MAX = 10_000;
 
   /**
-   * What is being asked about a producer.
+   * The pending verification of a producer.
    *
-   * @param epoch the newest in which it came: one that it has replaced may still send, too
-   * @param firstSequence the lowest with which a batch of the epoch came
+   * @param epoch the latest epoch seen; a fenced instance of the producer may still be sending too
+   * @param firstSequence the lowest sequence number seen in that epoch
    */
   private record Question(long number, short epoch, int firstSequence) {}
 
@@ -31,10 +33,10 @@ final class Verifications {
         }
       };
 
-  /** Never 0, and never the same again. */
+  /** The last ID assigned. IDs are never 0 and never reused. */
   private long last;
 
-  /** The number of the question about a producer, which is asked now if it was not yet. */
+  /** Returns the ID of a producer's pending verification, starting one if there is none. */
   long begin(long producerId, short epoch, int sequence) {
     Question asked = byProducer.get(producerId);
     if (asked == null
@@ -51,7 +53,7 @@ final class Verifications {
     return asked != null && asked.number() == origin.verification();
   }
 
-  /** Whether an earlier batch of the producer has come, and is not in the log yet. */
+  /** Returns whether an earlier batch of the producer has arrived but has not been appended yet. */
   boolean isBehindAnother(long producerId, short epoch, int sequence) {
     Question asked = byProducer.get(producerId);
     return asked != null && asked.epoch() == epoch && asked.firstSequence() < sequence;

@@ -1,6 +1,6 @@
 /**
- * What a partition knows of idempotent and transactional producers (KIP-98), and the snapshot files
- * that keep it.
+ * The per-partition state of idempotent and transactional producers (KIP-98), and the snapshot
+ * files that persist it.
  */
 @NullMarked
 package io.milena.log.producer;

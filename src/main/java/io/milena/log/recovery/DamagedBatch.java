@@ -12,13 +12,13 @@ import org.apache.kafka.common.record.internal.RecordBatch;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A place in a segment file where a sound batch should begin and none does, and the header that it
- * gets instead, so that whoever goes from header to header gets over it.
+ * A corrupt range of a segment file, and the replacement header that lets a scan skip over it.
  *
- * <p>Base offset, length, leader epoch and format of a batch are under no checksum, but follow from
- * what lies around them. Where that is all that was wrong, the batch is as it was written once they
- * are right ({@link #restore}). Otherwise its records are lost, and one header spans all of the
- * damage ({@link #span}); its checksum stays wrong, so that every reader refuses the batch.
+ * <p>The checksum of a batch does not cover its base offset, length, leader epoch and magic, but
+ * these can be derived from the neighboring batches. If only these fields are corrupt, {@link
+ * #restore} recovers the original batch. Otherwise its records are lost, and {@link #span} makes
+ * one header cover the whole corrupt range. The checksum of that batch stays invalid, so that every
+ * reader rejects it.
  */
 public final class DamagedBatch {
 
@@ -29,9 +29,11 @@ public final class DamagedBatch {
   private final ByteBuffer header = ByteBuffer.allocate(BatchLayout.HEADER_BYTES);
 
   /**
-   * @param file mapped, from its first byte to the end of what was written
-   * @param position where the damage begins
-   * @param firstOffset the first offset that is not in a batch before it
+   * Determines the extent of the corruption.
+   *
+   * @param file the mapped file, from its first byte to the end of the written data
+   * @param position the start of the corrupt range
+   * @param firstOffset the offset after the preceding batch
    */
   public DamagedBatch(ByteBuffer file, int position, long firstOffset) {
     this.file = file;
@@ -43,21 +45,23 @@ public final class DamagedBatch {
     header.put(BatchLayout.MAGIC, BatchLayout.CURRENT_MAGIC);
   }
 
-  /** Of the batch with its new header, which may be longer than what was left of it. */
+  /**
+   * Returns the size of the batch with its new header, which may exceed the bytes that remained.
+   */
   public int sizeBytes() {
     return Math.max(endPosition - position, BatchLayout.HEADER_BYTES);
   }
 
-  /** The sound batch behind the damage, or null at the end of the file. */
+  /** Returns the valid batch after the corrupt range, or null at the end of the file. */
   @Nullable BatchHeader next() {
     return endPosition < file.limit() ? BatchHeader.read(file, endPosition) : null;
   }
 
   /**
-   * Puts right what is under no checksum.
+   * Repairs the header fields that the checksum does not cover.
    *
-   * @param nextOffset of what follows, -1 when nothing does
-   * @return whether the batch is whole with that
+   * @param nextOffset the base offset of the following batch, or -1 if there is none
+   * @return whether the batch is valid after the repair
    */
   boolean restore(long nextOffset) {
     int lastDelta = BatchLayout.lastOffsetDelta(header, 0);
@@ -86,8 +90,8 @@ public final class DamagedBatch {
   }
 
   /**
-   * The offset behind the batch as its header has it, if that agrees with its record count; else
-   * its first offset.
+   * Returns the offset after the batch according to its header, if that is consistent with the
+   * record count. Otherwise returns the batch's first offset.
    */
   public long claimedNextOffset() {
     int lastDelta = BatchLayout.lastOffsetDelta(header, 0);
@@ -99,13 +103,14 @@ public final class DamagedBatch {
   }
 
   /**
-   * Has the batch stand for all offsets up to the next, and say nothing else that may be wrong.
+   * Makes the header cover all offsets up to the next batch, and clears the fields that may be
+   * wrong.
    *
-   * @param nextOffset exclusive end of its offsets
-   * @param epochBefore leader epoch of what lies before it, or -1
-   * @param maxTimestampMs the largest of what lies before it
-   * @param producers as they were before the batch: what it says of its producer is believed if it
-   *     goes on where that one was
+   * @param nextOffset the exclusive end of the batch's offsets
+   * @param epochBefore the leader epoch of the preceding records, or -1
+   * @param maxTimestampMs the largest timestamp of the preceding records
+   * @param producers the producer state before the batch; the header's producer fields are only
+   *     retained if they continue that producer's sequence
    */
   void span(long nextOffset, int epochBefore, long maxTimestampMs, ProducerStates producers) {
     BatchHeader next = next();
@@ -149,7 +154,9 @@ public final class DamagedBatch {
     return BatchHeader.read(header, 0);
   }
 
-  /** What producer state needs of the batch: its header, or all of a whole control batch. */
+  /**
+   * Returns the bytes that the producer state needs: the header, or an entire valid control batch.
+   */
   ByteBuffer producerBytes() {
     if ((BatchLayout.attributes(header, 0) & BatchLayout.CONTROL_FLAG) == 0) {
       return header;

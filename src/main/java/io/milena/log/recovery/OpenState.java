@@ -1,13 +1,13 @@
 package io.milena.log.recovery;
 
 /**
- * What the node's checkpoints say about a log.
+ * The checkpointed state with which a log is opened.
  *
- * @param recoveryPoint everything below it is known to be on disk
- * @param logStartOffset first offset that may be read
- * @param cleanShutdown the log was closed: nothing needs to be checked
+ * @param recoveryPoint the offset below which all records are known to be flushed
+ * @param logStartOffset the first offset that may be read
+ * @param cleanShutdown whether the log was closed cleanly and needs no recovery
  */
 public record OpenState(long recoveryPoint, long logStartOffset, boolean cleanShutdown) {
-  /** For a directory that is new, or of which nothing is known. */
+  /** The state for a new directory or one without checkpoints. */
   public static final OpenState UNKNOWN = new OpenState(0, 0, false);
 }

@@ -6,18 +6,18 @@ import java.util.List;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * What opening a log had to do.
+ * The recovery work that was done when a log was opened.
  *
- * @param partition whose log it is
- * @param segments how many segments it has now
- * @param scannedSegments segments read and checked from end to end
- * @param scannedBytes bytes read and checked
- * @param cutBytes bytes of a torn or damaged tail that were cut off
- * @param deletedSegments segments after the damage, which were deleted with all they held
- * @param rebuiltIndexes segments whose indexes were missing or damaged
- * @param durationNanos how long opening took
- * @param faults what was wrong where and has been dealt with, one sentence each
- * @param damages records that are lost though they were written; the log goes on behind them
+ * @param partition the log's partition
+ * @param segments the number of segments after recovery
+ * @param scannedSegments the number of segments that were validated
+ * @param scannedBytes the number of bytes that were validated
+ * @param cutBytes the number of bytes truncated from an incomplete or corrupt tail
+ * @param deletedSegments the number of segments deleted after the truncation point
+ * @param rebuiltIndexes the number of segments whose indexes were missing or corrupt
+ * @param durationNanos how long it took to open the log
+ * @param faults one sentence for each problem that was found and resolved
+ * @param damages the ranges whose records were written but are lost; the log continues after them
  */
 public record RecoveryReport(
     TopicPartition partition,
@@ -37,19 +37,19 @@ public record RecoveryReport(
   }
 
   /**
-   * A stretch of a log file that every reader refuses.
+   * A corrupt range of a log file, which every reader rejects.
    *
-   * @param position of its first byte
-   * @param firstOffset that is lost
-   * @param nextOffset the first behind it
-   * @param fault what is wrong
+   * @param position the position of its first byte
+   * @param firstOffset the first lost offset
+   * @param nextOffset the first offset after the range
+   * @param fault a description of the corruption
    */
   public record Damage(
       Path file, long position, int sizeBytes, long firstOffset, long nextOffset, String fault) {
     @Override
     public String toString() {
       return file
-          + " is damaged from byte "
+          + " is corrupt from byte "
           + position
           + " to "
           + (position + sizeBytes)
@@ -63,12 +63,12 @@ public record RecoveryReport(
     }
   }
 
-  /** True when nothing was read, cut or rebuilt. */
+  /** Returns whether nothing was scanned, truncated or rebuilt. */
   public boolean untouched() {
     return scannedSegments == 0 && cutBytes == 0 && deletedSegments == 0 && rebuiltIndexes == 0;
   }
 
-  /** The whole in one sentence, for the node's log. */
+  /** Returns a one-line summary for the node's log. */
   public String summary() {
     if (untouched()) {
       return partition + ": opened " + segments + " segment(s), nothing to recover";
@@ -77,9 +77,9 @@ public record RecoveryReport(
     text.append(durationNanos / 1_000_000).append(" ms: checked ").append(scannedBytes);
     text.append(" bytes in ").append(scannedSegments).append(" segment(s)");
     if (cutBytes > 0 || deletedSegments > 0) {
-      text.append(", cut ").append(cutBytes).append(" bytes of an incomplete end");
+      text.append(", truncated ").append(cutBytes).append(" bytes of an incomplete tail");
       if (deletedSegments > 0) {
-        text.append(" and deleted ").append(deletedSegments).append(" segment(s) behind it");
+        text.append(" and deleted ").append(deletedSegments).append(" later segment(s)");
       }
     }
     if (rebuiltIndexes > 0) {
@@ -91,7 +91,7 @@ public record RecoveryReport(
     return text.toString();
   }
 
-  /** Counts while a log is being opened. */
+  /** Collects the statistics while a log is being opened. */
   public static final class Builder {
     public int scannedSegments;
     public long scannedBytes;

@@ -26,12 +26,11 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the segments of a log from end to end and checks every batch, after a crash or where damage
- * was met.
+ * Validates every batch in a log's segments, after a crash or after corruption was detected.
  *
- * <p>What is not sound at the end of the log, and was never flushed, is the torn end that a crash
- * leaves: it is cut off. Anything else was written whole and is damage: it costs its own batch, see
- * {@link DamagedBatch}, and the log goes on behind it.
+ * <p>Invalid data at the end of the log that was never flushed is a torn write, and is truncated.
+ * Any other invalid data was once written completely and is therefore corruption. Only the affected
+ * batch is lost (see {@link DamagedBatch}), and the log continues after it.
  */
 public final class RecoveryScan {
 
@@ -43,8 +42,10 @@ public final class RecoveryScan {
   private LeaderEpochHistory epochs;
 
   /**
-   * @param segments of the log; those that are cut off are taken out
-   * @param producers as they were where the scan begins
+   * Creates a scan.
+   *
+   * @param segments the log's segments; the scan removes those that it deletes
+   * @param producers the producer state at the start of the scan
    */
   public RecoveryScan(
       NavigableMap<Long, Segment> segments,
@@ -64,8 +65,9 @@ public final class RecoveryScan {
   /**
    * Scans the segments from a base offset on.
    *
-   * @param checkedEnd end of what has been checked of the first, or its base offset
-   * @return the leader epochs, with those that only batches name
+   * @param checkedEnd the end of the already validated part of the first segment, or its base
+   *     offset
+   * @return the leader epoch history, including the epochs that were only found in batches
    */
   public LeaderEpochHistory run(long from, long checkedEnd) throws IOException {
     boolean cut = false;
@@ -112,7 +114,9 @@ public final class RecoveryScan {
         segment.file().getFileName() + " overlaps the previous segment and was moved to " + aside);
   }
 
-  /** Forgets what is to be checked of a segment; returns the offset where that begins. */
+  /**
+   * Resets a segment's state for the part to validate, and returns the first offset of that part.
+   */
   private static long rewind(Segment segment, long checkedEnd) throws IOException {
     if (checkedEnd <= segment.baseOffset()) {
       segment.rewind();
@@ -125,8 +129,8 @@ public final class RecoveryScan {
   }
 
   /**
-   * Takes in what is sound or can be mended behind what a segment accounts for; returns the offset
-   * behind it.
+   * Scans the rest of a segment, accepting valid and repairable batches. Returns the offset after
+   * the last accepted batch.
    */
   private long scan(Segment segment, long firstOffset, int sizeBytes) throws IOException {
     if (segment.sizeBytes() >= sizeBytes) {
@@ -153,20 +157,22 @@ public final class RecoveryScan {
     return nextOffset;
   }
 
-  /** What is wrong with the offsets of a batch that is sound otherwise, or null. */
+  /**
+   * Returns a description of the problem if an otherwise valid batch has wrong offsets, or null.
+   */
   private @Nullable String misplaced(
       Segment segment, BatchHeader batch, long nextOffset, int sizeBytes) throws IOException {
     boolean fits =
         batch.baseOffset() >= nextOffset
             && batch.lastOffset() - segment.baseOffset() <= Integer.MAX_VALUE;
     if (fits && batch.baseOffset() > nextOffset) {
-      // Compaction leaves such gaps; but then what follows lies behind it.
+      // Compaction leaves gaps like this, but then the following batch must have higher offsets.
       long end = (long) segment.sizeBytes() + batch.sizeBytes();
       BatchHeader next = BatchScanner.headers(segment.channel(), end, sizeBytes).next();
       long following = next == null ? offsetOfNext(segment) : next.baseOffset();
       fits = following < 0 || following >= batch.nextOffset();
     }
-    return fits ? null : "base offset " + batch.baseOffset() + " does not belong here";
+    return fits ? null : "base offset " + batch.baseOffset() + " is out of order";
   }
 
   private void note(Segment segment, BatchHeader batch, ByteBuffer producerBytes)
@@ -181,9 +187,9 @@ public final class RecoveryScan {
   }
 
   /**
-   * Deals with what is wrong behind the sound part of a segment.
+   * Handles the invalid data after the valid part of a segment.
    *
-   * @return the batch that stands there now, or null where the log ends
+   * @return the repaired or placeholder batch, or null if the log must be truncated here
    */
   private @Nullable BatchHeader mend(Segment segment, long firstOffset, int sizeBytes, String fault)
       throws IOException {
@@ -215,7 +221,7 @@ public final class RecoveryScan {
       BatchHeader mended = damaged.writeTo(channel);
       note(segment, mended, damaged.producerBytes());
       if (whole) {
-        report.faults.add(segment.file().getFileName() + ": " + fault + ", which was put right");
+        report.faults.add(segment.file().getFileName() + ": " + fault + ", which was repaired");
       } else {
         report.damages.add(
             new RecoveryReport.Damage(
@@ -225,7 +231,7 @@ public final class RecoveryScan {
     }
   }
 
-  /** Base offset of the segment after one, or -1. */
+  /** Returns the base offset of the following segment, or -1 if there is none. */
   private long offsetOfNext(Segment segment) {
     Long next = segments.higherKey(segment.baseOffset());
     return next == null ? -1 : next;

@@ -5,12 +5,16 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
 /**
- * Finds where a batch ends that is damaged, in a segment file that is mapped into memory.
+ * Finds the end of a corrupt batch in a memory-mapped segment file.
  *
- * <p>The length of the batch may be what is damaged, and its records may hold whole batches of
- * another log. So in this order: its length is right if a sound batch (or the end of the file)
- * follows there; its own checksum tells where it ends, if only the length is wrong; else it ends
- * where sound batches begin that go on to the end of the file, or the longest run of them.
+ * <p>The length field itself may be corrupt, and the records may contain complete batches of
+ * another log. The search therefore tries the following, in order:
+ *
+ * <ol>
+ *   <li>It trusts the length field if a valid batch or the end of the file follows.
+ *   <li>It finds the end at which the batch's checksum matches, in case only the length is wrong.
+ *   <li>It finds a run of valid batches that reaches the end of the file, or else the longest run.
+ * </ol>
  */
 final class Resynchronisation {
 
@@ -25,12 +29,12 @@ final class Resynchronisation {
   }
 
   /**
-   * Where the damage ends.
+   * Finds the end of a corrupt range.
    *
-   * @param file from its first byte to the end of what was written
-   * @param from where no sound batch begins
-   * @param firstOffset of the damage: what follows has larger ones
-   * @return the position of the next sound batch, or the end of the file
+   * @param file the file, from its first byte to the end of the written data
+   * @param from the position at which no valid batch starts
+   * @param firstOffset the first offset of the corrupt range; later batches have larger offsets
+   * @return the position of the next valid batch, or the end of the file
    */
   static int endOfDamage(ByteBuffer file, int from, long firstOffset) {
     return new Resynchronisation(file, from, firstOffset).end();
@@ -72,7 +76,7 @@ final class Resynchronisation {
     return longest;
   }
 
-  /** Where the sound batches end that follow each other from a position on. */
+  /** Returns the end of the run of consecutive valid batches that starts at a position. */
   private int endOfRun(int at) {
     int end = at;
     while (isSound(end)) {

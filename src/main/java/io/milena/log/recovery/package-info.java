@@ -1,6 +1,5 @@
 /**
- * What opening a log after a crash has to do: scan for batches that were torn or damaged, and get
- * readers over them.
+ * Log recovery after a crash, which scans for torn and corrupt batches and lets readers skip them.
  */
 @NullMarked
 package io.milena.log.recovery;

@@ -9,16 +9,18 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Walks over the batches of a stretch of a segment file, header by header, through one buffer. It
- * stops at the end or at the first batch that is not whole and sound, and says what is wrong there.
- * When asked to verify it also reads every byte and checks each checksum.
+ * Iterates over the batch headers in a range of a segment file, using a single buffer. It stops at
+ * the end of the range or at the first incomplete or invalid batch, which {@link #fault()}
+ * describes. A verifying scanner also reads every byte and verifies each checksum.
  */
 public final class BatchScanner {
 
-  /** What a look-up reads at once: some dozen small batches, or the header of one large one. */
+  /**
+   * The read size of a lookup, which covers a few dozen small batches or one large batch's header.
+   */
   private static final int LOOKUP_BUFFER_BYTES = 4 * 1024;
 
-  /** Small enough to stay in the processor's cache between copying and checking. */
+  /** Small enough for the data to stay in the CPU cache between the copy and the checksum. */
   private static final int VERIFY_BUFFER_BYTES = 512 * 1024;
 
   private final FileChannel channel;
@@ -47,25 +49,27 @@ public final class BatchScanner {
     this.nextPosition = from;
   }
 
-  /** Reads headers only. */
+  /** Returns a scanner that reads only the batch headers. */
   public static BatchScanner headers(FileChannel channel, long from, long end) {
     int bytes = Math.clamp(end - from, BatchLayout.HEADER_BYTES, LOOKUP_BUFFER_BYTES);
     return new BatchScanner(channel, from, end, false, ByteBuffer.allocate(bytes));
   }
 
-  /** Reads and checks everything. */
+  /** Returns a scanner that reads every byte and verifies the checksums. */
   public static BatchScanner verifying(FileChannel channel, long from, long end) {
     int bytes = Math.clamp(end - from, BatchLayout.HEADER_BYTES, VERIFY_BUFFER_BYTES);
     return verifying(channel, from, end, ByteBuffer.allocateDirect(bytes));
   }
 
-  /** The same through a buffer that the caller uses again, once it is done. */
+  /** Returns a verifying scanner that uses the caller's buffer, which may be reused afterwards. */
   public static BatchScanner verifying(
       FileChannel channel, long from, long end, ByteBuffer buffer) {
     return new BatchScanner(channel, from, end, true, buffer);
   }
 
-  /** The next batch, or null at the end or at the first bad one ({@link #fault()}). */
+  /**
+   * Returns the next batch, or null at the end or at the first invalid batch ({@link #fault()}).
+   */
   public @Nullable BatchHeader next() throws IOException {
     if (fault != null || nextPosition >= end) {
       return null;
@@ -91,14 +95,14 @@ public final class BatchScanner {
     return header;
   }
 
-  /** File position of the batch that {@link #next()} returned last. */
+  /** Returns the file position of the batch that {@link #next()} returned last. */
   public long position() {
     return position;
   }
 
   /**
-   * The bytes, from index 0 on, that producer state needs of the batch that {@link #next()}
-   * returned last: its header, and all of it when it is a control batch.
+   * Returns the bytes of the current batch that the producer state needs, starting at index 0: the
+   * header of a data batch, or an entire control batch.
    */
   public ByteBuffer producerBytes() throws IOException {
     BatchHeader header = current;
@@ -107,22 +111,22 @@ public final class BatchScanner {
         : headerCopy;
   }
 
-  /** File position after the last good batch. */
+  /** Returns the file position after the last valid batch. */
   public long validEnd() {
     return nextPosition;
   }
 
-  /** What is wrong at {@link #validEnd()}, or null. */
+  /** Returns a description of the problem at {@link #validEnd()}, or null if there is none. */
   public @Nullable String fault() {
     return fault;
   }
 
   private @Nullable String check(BatchHeader header, long left) {
     if (header.sizeBytes() < BatchLayout.HEADER_BYTES) {
-      return "a batch claims to be " + header.sizeBytes() + " bytes long";
+      return "a batch has an invalid size of " + header.sizeBytes() + " bytes";
     }
     if (header.sizeBytes() > left) {
-      return "a batch of " + header.sizeBytes() + " bytes is cut after " + left;
+      return "a batch of " + header.sizeBytes() + " bytes is truncated after " + left;
     }
     if (header.magic() != BatchLayout.CURRENT_MAGIC) {
       return "a batch has format " + header.magic() + " instead of " + BatchLayout.CURRENT_MAGIC;
@@ -154,7 +158,7 @@ public final class BatchScanner {
     return (int) crc.getValue();
   }
 
-  /** Makes the buffer hold at least so many bytes from a file position on. */
+  /** Ensures that the buffer holds at least the given number of bytes from a file position. */
   private void ensure(long from, int bytes) throws IOException {
     if (from >= bufferPosition && from + bytes <= bufferPosition + buffer.limit()) {
       return;

@@ -1,8 +1,9 @@
 package io.milena.log.segment;
 
 /**
- * How many bytes of sealed segments one request may have checked, as that holds up others. Beyond
- * it each partition is read by a single batch. Confined to a thread.
+ * Limits how many bytes of sealed segments are verified for one request, because verification
+ * delays other requests. Once the budget is exhausted, each partition returns a single batch. This
+ * class is not thread-safe.
  */
 public final class CheckBudget {
 

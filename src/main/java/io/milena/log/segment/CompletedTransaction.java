@@ -1,12 +1,12 @@
 package io.milena.log.segment;
 
 /**
- * A transaction that an end marker closed in this partition.
+ * A transaction that was completed in this partition by a commit or abort marker.
  *
- * @param producerId its producer
- * @param firstOffset of its first record here
- * @param lastOffset of the marker
- * @param aborted true for an abort marker, false for a commit
+ * @param producerId the ID of the transaction's producer
+ * @param firstOffset the offset of its first record in this partition
+ * @param lastOffset the offset of the marker
+ * @param aborted true for an abort marker, false for a commit marker
  */
 public record CompletedTransaction(
     long producerId, long firstOffset, long lastOffset, boolean aborted) {}

@@ -2,7 +2,7 @@ package io.milena.log.segment;
 
 import java.io.IOException;
 
-/** A log file has bytes where a batch should be that are none. */
+/** Thrown if a segment file does not contain a valid batch where one is expected. */
 public final class DamagedRecordsException extends IOException {
 
   private final long baseOffset;
@@ -12,7 +12,7 @@ public final class DamagedRecordsException extends IOException {
     this.baseOffset = segment.baseOffset();
   }
 
-  /** Of the segment. */
+  /** Returns the base offset of the corrupt segment. */
   public long baseOffset() {
     return baseOffset;
   }

@@ -3,26 +3,24 @@ package io.milena.log.segment;
 import org.apache.kafka.common.record.internal.TransferableRecords;
 
 /**
- * Whole record batches (but for a last partial one) as a region of a segment file, ready to go from
- * the page cache to a socket with {@code transferTo}. As a {@link TransferableRecords} it can stand
- * as the records of a Fetch response.
+ * A region of a segment file that can be sent from the page cache to a socket with {@code
+ * transferTo}. It consists of record batches, of which only the last may be partial. As a {@link
+ * TransferableRecords}, it can be used directly in a Fetch response.
  */
 public interface FileRegion extends TransferableRecords {
 
-  /**
-   * Base offset of the first batch in the region, or the offset asked for when the region is empty.
-   */
+  /** Returns the base offset of the first batch, or the requested offset if the region is empty. */
   long firstBatchBaseOffset();
 
   /**
-   * A part of the region, which need not begin or end with a batch.
+   * Returns a part of this region, which need not be aligned to batch boundaries.
    *
-   * @param offset in bytes, from the region's first
+   * @param offset the start of the part, in bytes from the start of this region
    */
   default FileRegion slice(int offset, int length) {
     return new RegionSlice(this, offset, length);
   }
 
-  /** True when there is nothing to send. */
+  /** Returns whether there is nothing to send. */
   boolean isEmpty();
 }

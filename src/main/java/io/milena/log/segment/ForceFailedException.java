@@ -5,20 +5,19 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * Forcing a file to disk failed. The kernel may have dropped what it could not write, so the file
- * as it can be read now is not what a restart would find; trying again proves nothing.
+ * Thrown if an fsync fails. The kernel may have dropped the pages that it could not write, so the
+ * readable contents of the file may differ from those on disk, and a successful retry proves
+ * nothing.
  */
 public final class ForceFailedException extends IOException {
 
   private static final long serialVersionUID = 1;
 
   private ForceFailedException(Path file, IOException cause) {
-    super("forcing " + file + " to disk failed (" + cause.getMessage() + ")", cause);
+    super("syncing " + file + " to disk failed (" + cause.getMessage() + ")", cause);
   }
 
-  /**
-   * This for a failure of forcing a file; the failure itself where the file was not even opened.
-   */
+  /** Wraps an fsync failure. Returns the cause itself if the file could not even be opened. */
   public static IOException of(Path file, IOException cause) {
     Shortage shortage = Shortage.of(cause);
     return shortage == Shortage.FILES

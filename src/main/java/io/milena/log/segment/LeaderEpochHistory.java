@@ -4,30 +4,32 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Which offsets of a log were written in which leader epoch (KIP-101, KIP-279): an immutable list
- * of epochs with the offset each began at, both growing. Kept in {@code leader-epoch-checkpoint}.
+ * An immutable list of a log's leader epochs and their start offsets, both in increasing order
+ * (KIP-101, KIP-279). It is stored in {@code leader-epoch-checkpoint}.
  */
 public record LeaderEpochHistory(List<Entry> entries) {
 
   /**
-   * @param epoch leader epoch, 0 or more
-   * @param startOffset offset of the first record written in it
+   * The start of a leader epoch.
+   *
+   * @param epoch the leader epoch, 0 or greater
+   * @param startOffset the offset of the first record written in the epoch
    */
   public record Entry(int epoch, long startOffset) {}
 
-  /** No epoch known. */
+  /** A history without epochs. */
   public static final LeaderEpochHistory EMPTY = new LeaderEpochHistory(List.of());
 
   public LeaderEpochHistory {
     entries = List.copyOf(entries);
   }
 
-  /** The newest epoch, or -1. */
+  /** Returns the latest epoch, or -1 if there is none. */
   public int latestEpoch() {
     return entries.isEmpty() ? -1 : entries.getLast().epoch();
   }
 
-  /** The epoch in which the record at an offset was written, or -1 when it is not known. */
+  /** Returns the epoch in which the record at an offset was written, or -1 if it is unknown. */
   public int epochAt(long offset) {
     for (int i = entries.size() - 1; i >= 0; i--) {
       if (entries.get(i).startOffset() <= offset) {
@@ -38,9 +40,9 @@ public record LeaderEpochHistory(List<Entry> entries) {
   }
 
   /**
-   * The largest known epoch not above {@code epoch} and where it ends, exclusive.
+   * Returns the largest known epoch that is at most {@code epoch}, with its exclusive end offset.
    *
-   * @param logEndOffset end of the newest epoch
+   * @param logEndOffset the end offset of the latest epoch
    */
   public LogView.EpochEnd endOf(int epoch, long logEndOffset) {
     if (epoch < 0) {
@@ -50,7 +52,7 @@ public record LeaderEpochHistory(List<Entry> entries) {
       return new LogView.EpochEnd(epoch, logEndOffset);
     }
     if (entries.isEmpty() || epoch > latestEpoch()) {
-      // An epoch that has never been seen: nothing can be said about where it ends.
+      // The epoch has never been seen, so its end offset is unknown.
       return new LogView.EpochEnd(-1, -1);
     }
     for (int i = entries.size() - 2; i >= 0; i--) {
@@ -58,13 +60,13 @@ public record LeaderEpochHistory(List<Entry> entries) {
         return new LogView.EpochEnd(entries.get(i).epoch(), entries.get(i + 1).startOffset());
       }
     }
-    // Below the oldest epoch known: Kafka answers with the asked epoch and the first offset known.
+    // The epoch predates the history. Like Kafka, return it with the first known offset.
     return new LogView.EpochEnd(epoch, entries.getFirst().startOffset());
   }
 
   /**
-   * With an epoch that begins at an offset. The same epoch again changes nothing; entries at or
-   * past the new epoch or offset, which contradict it, go.
+   * Returns a history with an epoch added. Adding the latest epoch again has no effect. Conflicting
+   * entries, at or above the new epoch or offset, are removed.
    */
   public LeaderEpochHistory with(int epoch, long startOffset) {
     if (epoch < 0 || (epoch == latestEpoch() && entries.getLast().startOffset() <= startOffset)) {
@@ -81,8 +83,8 @@ public record LeaderEpochHistory(List<Entry> entries) {
   }
 
   /**
-   * Without what a record contradicts: later epochs that are said to have begun before it. They
-   * were truncated, and the disk was full when that should have been noted.
+   * Returns a history without the entries that conflict with a record: later epochs that start at
+   * or before its offset. Such entries remain if the disk was full when the log was truncated.
    */
   public LeaderEpochHistory agreeingWith(int epoch, long offset) {
     return epoch < 0 || epochAt(offset) <= epoch
@@ -93,7 +95,7 @@ public record LeaderEpochHistory(List<Entry> entries) {
                 .toList());
   }
 
-  /** Without the epochs that begin at or past an offset. */
+  /** Returns a history without the epochs that start at or after an offset. */
   public LeaderEpochHistory truncatedToEnd(long endOffset) {
     if (entries.isEmpty() || entries.getLast().startOffset() < endOffset) {
       return this;
@@ -102,7 +104,7 @@ public record LeaderEpochHistory(List<Entry> entries) {
         entries.stream().filter(entry -> entry.startOffset() < endOffset).toList());
   }
 
-  /** Without what lies before an offset; the epoch in force there begins at the offset. */
+  /** Returns a history that starts at an offset, with the epoch that was current at that offset. */
   public LeaderEpochHistory truncatedFromStart(long startOffset) {
     if (entries.isEmpty() || entries.getFirst().startOffset() >= startOffset) {
       return this;

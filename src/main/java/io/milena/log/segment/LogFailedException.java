@@ -11,23 +11,23 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A log could not read or write its files. The message names the directory, what went wrong and
- * what to do.
+ * Thrown if a log cannot read or write its files. The message names the directory, the problem and
+ * the remedy.
  */
 public final class LogFailedException extends RuntimeException {
 
-  /** What kind of failure it was; decides whether trying again makes sense. */
+  /** The kind of failure, which determines whether a retry can succeed. */
   public enum Kind {
     /**
-     * No space is left, or no file can be opened. Nothing of the failed append is in the log; the
-     * log goes on as soon as there is what was lacking.
+     * The disk is full or no file descriptor is available. The failed append left nothing in the
+     * log, and the log works again as soon as the resource is available.
      */
     SHORTAGE,
-    /** The file system refused for another reason: the log should be taken offline. */
+    /** Any other I/O error. The log should be taken offline. */
     IO,
-    /** The directory that holds the log and others failed, which has been said. */
+    /** The enclosing log directory has failed, and that failure has already been reported. */
     DIRECTORY,
-    /** The bytes in the files are not what they should be. */
+    /** The contents of the files are corrupt. */
     CORRUPT
   }
 
@@ -48,10 +48,10 @@ public final class LogFailedException extends RuntimeException {
   }
 
   /**
-   * Wraps an exception of the file system.
+   * Wraps a file system exception.
    *
-   * @param directory of the log
-   * @param doing what was tried, as in "appending 12 bytes to 000.log"
+   * @param directory the log's directory
+   * @param doing the failed operation, such as "appending 12 bytes to 000.log"
    */
   public static LogFailedException of(Path directory, String doing, IOException cause) {
     if (cause instanceof DamagedRecordsException) {
@@ -60,7 +60,7 @@ public final class LogFailedException extends RuntimeException {
     Shortage shortage = shortage(cause);
     String remedy;
     if (shortage != null) {
-      remedy = shortage.remedy() + "; the log goes on by itself once it can";
+      remedy = shortage.remedy() + "; the log then resumes automatically";
     } else if (cause instanceof FileGoneException) {
       remedy = String.valueOf(cause.getMessage());
     } else {
@@ -71,45 +71,46 @@ public final class LogFailedException extends RuntimeException {
         directory,
         "log " + directory + " failed while " + doing + ": " + remedy,
         cause,
-        // Other files may be gone as well.
+        // Other files may be missing too.
         cause instanceof FileGoneException ? 0 : Long.MAX_VALUE);
   }
 
-  /** What the file system said, for people: its exceptions have only the file as their message. */
+  /** Describes the cause, because the message of a file system exception is only the file name. */
   private static String reason(IOException cause) {
     String message = String.valueOf(cause.getMessage());
     return switch (cause) {
-      case NoSuchFileException _ -> message + " is not there";
+      case NoSuchFileException _ -> message + " does not exist";
       case AccessDeniedException _ -> "no permission for " + message;
       case NotDirectoryException _ -> message + " is not a directory";
-      case FileAlreadyExistsException _ -> message + " exists already";
-      case ClosedChannelException _ -> "its file was closed meanwhile";
+      case FileAlreadyExistsException _ -> message + " already exists";
+      case ClosedChannelException _ -> "its file was closed concurrently";
       default -> cause.getMessage() == null ? cause.getClass().getSimpleName() : message;
     };
   }
 
-  /** Reports that the directory which holds a log, with others, cannot be used any more. */
+  /** Returns an exception for a log whose enclosing log directory has failed. */
   public static LogFailedException ofDirectory(Path directory, Path logDirectory) {
     String what = "log directory " + logDirectory + " failed";
     return new LogFailedException(Kind.DIRECTORY, directory, what, new IOException(what));
   }
 
-  /** Reports records that are not what was written, with what can be done about it. */
+  /** Returns an exception for corrupt records, with repair instructions. */
   static LogFailedException damagedRecords(Path directory, String what) {
     return corrupt(
         directory,
         what
-            + "; with the node stopped, 'bin/milena log check "
+            + "; stop the node, then run 'bin/milena log check "
             + directory
-            + "' says what is left of it and 'bin/milena log repair' cuts it after the last sound"
-            + " batch; or restore the file, or delete the directory to copy it from another"
+            + "' to inspect the log and 'bin/milena log repair' to truncate it after the last"
+            + " valid batch; or restore the file, or delete the directory to copy it from another"
             + " replica");
   }
 
   /**
-   * Reports records that are damaged or gone here, and that another replica may have.
+   * Returns an exception for records that are corrupt or missing here, but may exist on another
+   * replica.
    *
-   * @param firstOffset of them
+   * @param firstOffset the offset of the first lost record
    */
   public static LogFailedException lostRecords(Path directory, String what, long firstOffset) {
     return new LogFailedException(
@@ -120,38 +121,39 @@ public final class LogFailedException extends RuntimeException {
         firstOffset);
   }
 
-  /** Reports damaged contents. */
+  /** Returns an exception for corrupt file contents. */
   public static LogFailedException corrupt(Path directory, String what) {
     return new LogFailedException(
         Kind.CORRUPT,
         directory,
-        "log " + directory + " is damaged: " + what,
+        "log " + directory + " is corrupt: " + what,
         new IOException(what));
   }
 
-  /** What kind of failure it was. */
   public Kind kind() {
     return kind;
   }
 
-  /** Whether the log can go on, on the same disk, with a copy of what it has lost. */
+  /** Returns whether the log can be repaired on the same disk by copying the lost records again. */
   public boolean isRepairable() {
     return kind == Kind.CORRUPT || getCause() instanceof FileGoneException;
   }
 
-  /** The first offset that is known to be lost; the maximum when none is. */
+  /**
+   * Returns the first offset that is known to be lost, or {@code Long.MAX_VALUE} if there is none.
+   */
   public long firstLostOffset() {
     return firstLostOffset;
   }
 
-  /** The log's directory. */
+  /** Returns the log's directory. */
   public Path directory() {
     return directory;
   }
 
   /**
-   * Whether a failure means that something was lacking and nothing else: a failed force does not,
-   * as what is on disk is unknown after it.
+   * Returns whether a failure is only a resource shortage. A failed fsync never is, because it
+   * leaves the data on disk in an unknown state.
    */
   public static boolean isShortage(IOException e) {
     return shortage(e) != null;

@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
-/** Names of a log's files, which are Kafka's, and the ways to replace and force files. */
+/** File naming conventions for logs, which are the same as Kafka's, and file system utilities. */
 public final class LogFiles {
 
   public static final String LOG = ".log";
@@ -32,22 +32,22 @@ public final class LogFiles {
   public static final String TRANSACTION_INDEX = ".txnindex";
   public static final String PRODUCER_SNAPSHOT = ".snapshot";
 
-  /** Added to the name of a file that waits for its deletion. */
+  /** The suffix of a file that is pending deletion. */
   public static final String DELETED = ".deleted";
 
-  /** Added to the name of a file that compaction is still writing. */
+  /** The suffix of a file that compaction is still writing. */
   public static final String CLEANED = ".cleaned";
 
-  /** Added to the name of a file that compaction has finished, before it takes its place. */
+  /** The suffix of a compacted file that is complete but has not been swapped in yet. */
   public static final String SWAP = ".swap";
 
-  /** Ends the name of a directory whose topic has been deleted. */
+  /** The suffix of a log's directory that is pending deletion. */
   public static final String DELETED_DIRECTORY = "-delete";
 
-  /** Ends the name of a directory into which a log is being moved from another disk. */
+  /** The suffix of a directory into which a log is being moved from another disk. */
   public static final String FUTURE_DIRECTORY = "-future";
 
-  /** Ends the name of a directory that was quarantined and is left to the operator. */
+  /** The suffix of a directory that was quarantined and is left to the operator. */
   public static final String STRAY_DIRECTORY = "-stray";
 
   private static final int OFFSET_DIGITS = 20;
@@ -57,21 +57,21 @@ public final class LogFiles {
 
   private static final Pattern UNIQUE_ID = Pattern.compile("[0-9a-f]{32}");
 
-  /** Ids of files where the file system has none. */
+  /** Generates file IDs on file systems without inodes. */
   private static final AtomicLong NEXT_FILE_ID = new AtomicLong();
 
   private LogFiles() {}
 
   /**
-   * What the file system says of a file.
+   * The attributes of a file.
    *
-   * @param id tells it from another that takes its name; the same after a restart where there are
-   *     inodes
-   * @param modifiedMs since 1970
+   * @param id distinguishes the file from a replacement with the same name; stable across restarts
+   *     if the file system has inodes
+   * @param modifiedMs the modification time in epoch milliseconds
    */
   record Attributes(long id, long sizeBytes, long modifiedMs) {}
 
-  /** One look at a file, as thousands of logs are opened when a node starts. */
+  /** Reads the attributes with a single call, because a node opens thousands of logs at startup. */
   static Attributes attributes(Path file) throws IOException {
     try {
       Map<String, Object> found = Files.readAttributes(file, "unix:ino,size,lastModifiedTime");
@@ -81,7 +81,7 @@ public final class LogFiles {
         return new Attributes(inode, size, modified.toMillis());
       }
     } catch (UnsupportedOperationException withoutInodes) {
-      // The basic ones then.
+      // Fall back to the basic attributes.
     }
     return new Attributes(
         NEXT_FILE_ID.incrementAndGet(),
@@ -89,7 +89,7 @@ public final class LogFiles {
         Files.getLastModifiedTime(file).toMillis());
   }
 
-  /** Whether the file with an id is still at its place. */
+  /** Returns whether a path still refers to the file with the given ID. */
   static boolean has(Path file, long id) throws IOException {
     try {
       return Files.getAttribute(file, "unix:ino") instanceof Long inode && inode == id;
@@ -101,9 +101,10 @@ public final class LogFiles {
   }
 
   /**
-   * When the file was last written, renamed or given other attributes, in milliseconds since 1970:
-   * unlike its modification time nobody can set it, as compaction does. Empty where the file system
-   * does not tell it, or another file has taken the name of the one with this id.
+   * Returns the file's ctime, which is when it was last written, renamed or had its attributes
+   * changed, in epoch milliseconds. Unlike the modification time, which compaction sets, it cannot
+   * be set explicitly. Returns empty if the file system does not provide it or the file was
+   * replaced.
    */
   public static OptionalLong changedMs(Path file, long fileId) throws IOException {
     try {
@@ -118,18 +119,20 @@ public final class LogFiles {
     }
   }
 
-  /** The file of the given kind of the segment that starts at {@code baseOffset}. */
+  /** Returns the path of the file with the given suffix for the segment at {@code baseOffset}. */
   public static Path file(Path directory, long baseOffset, String suffix) {
     return directory.resolve(prefix(baseOffset) + suffix);
   }
 
-  /** The base offset as the first part of a file name: 20 digits. */
+  /** Formats a base offset as the 20-digit prefix of a file name. */
   public static String prefix(long baseOffset) {
     String digits = Long.toString(baseOffset);
     return "0".repeat(OFFSET_DIGITS - digits.length()) + digits;
   }
 
-  /** The offset that a file name starts with, or -1 when it does not look like a segment's file. */
+  /**
+   * Parses the offset prefix of a file name. Returns -1 if it is not the name of a segment file.
+   */
   public static long offsetOf(String fileName) {
     if (fileName.length() <= OFFSET_DIGITS || fileName.charAt(OFFSET_DIGITS) != '.') {
       return -1;
@@ -141,7 +144,9 @@ public final class LogFiles {
     }
   }
 
-  /** The partition that a directory name stands for, or null when it is not a partition's. */
+  /**
+   * Parses a directory name of the form {@code <topic>-<partition>}. Returns null for other names.
+   */
   public static @Nullable TopicPartition partitionOf(String directoryName) {
     int dash = directoryName.lastIndexOf('-');
     if (dash <= 0 || dash == directoryName.length() - 1) {
@@ -160,14 +165,14 @@ public final class LogFiles {
     }
   }
 
-  /** A new name for the directory of a partition whose topic has been deleted. */
+  /** Returns a unique name that marks a partition's directory for deletion. */
   public static String deletedName(TopicPartition partition) {
     return uniqueName(partition, DELETED_DIRECTORY);
   }
 
   /**
-   * A new name for a directory of a partition that is not, or not yet, the partition's log: Kafka's
-   * {@code <topic>-<partition>.<id>-<state>}. A long topic name is shortened, as in Kafka.
+   * Returns a unique name for a partition's directory that is not its current log, in Kafka's
+   * format {@code <topic>-<partition>.<id>-<state>}. A long topic name is shortened, as in Kafka.
    */
   public static String uniqueName(TopicPartition partition, String state) {
     String suffix =
@@ -176,7 +181,9 @@ public final class LogFiles {
     return topic.substring(0, Math.min(topic.length(), NAME_LENGTH_MAX - suffix.length())) + suffix;
   }
 
-  /** The partition of such a directory, or null when the name is none of this state. */
+  /**
+   * Parses a name made by {@link #uniqueName}. Returns null if it does not have the given state.
+   */
   public static @Nullable TopicPartition partitionOf(String directoryName, String state) {
     int dot = directoryName.lastIndexOf('.');
     return dot > 0
@@ -189,7 +196,7 @@ public final class LogFiles {
         : null;
   }
 
-  /** Has a file on disk, if there is one; the directory that names it is left to the caller. */
+  /** Syncs a file if it exists. The caller is responsible for syncing the parent directory. */
   public static void force(Path file) throws IOException {
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
       channel.force(true);
@@ -198,10 +205,10 @@ public final class LogFiles {
     }
   }
 
-  /** The names of all files in a directory; to be changed by whoever asked. */
+  /** Returns the names of all entries of a directory as a mutable set. */
   public static Set<String> names(Path directory) throws IOException {
-    // Half as many calls of the system as by a stream, which is there to say what went wrong.
-    // Of a path of its own, as that keeps its text from then on.
+    // File.list() needs half as many system calls as a directory stream, which is only used to
+    // report errors. Use a temporary Path, because toFile() makes a Path cache its string form.
     String[] found = directory.resolveSibling(directory.getFileName()).toFile().list();
     if (found != null) {
       return new HashSet<>(Arrays.asList(found));
@@ -215,7 +222,7 @@ public final class LogFiles {
     return names;
   }
 
-  /** Deletes a directory with everything in it; one that is not there is fine. */
+  /** Deletes a directory and its contents. Has no effect if the directory does not exist. */
   public static void deleteRecursively(Path directory) throws IOException {
     if (!Files.exists(directory)) {
       return;
@@ -228,11 +235,11 @@ public final class LogFiles {
       if (!(e.getCause() instanceof NoSuchFileException)) {
         throw e.getCause();
       }
-      // Somebody else deletes it too.
+      // The directory is being deleted concurrently.
     }
   }
 
-  /** Writes all that remains in a buffer at the channel's position. */
+  /** Writes the remaining bytes of a buffer at the channel's position. */
   public static void writeFully(FileChannel channel, ByteBuffer buffer) throws IOException {
     while (buffer.hasRemaining()) {
       channel.write(buffer);

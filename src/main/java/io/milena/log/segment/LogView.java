@@ -5,39 +5,39 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * An immutable picture of a log, published by its single writer; any thread reads from it without
- * locks. What it shows stays readable while segments are deleted, for {@code file.delete.delay.ms}
- * after that; then reading them through this view (or a {@link FileRegion} got from it) fails with
- * an {@link IOException}.
+ * An immutable snapshot of a log, published by its single writer. Any thread may read from it
+ * without locking. A deleted segment remains readable for {@code file.delete.delay.ms}. After that,
+ * reading it through this view, or through a {@link FileRegion} obtained from it, throws an {@link
+ * IOException}.
  */
 public interface LogView {
 
-  /** First offset that can be read. */
+  /** Returns the first offset that can be read. */
   long logStartOffset();
 
-  /** Next offset to assign: exclusive bound of what is in the log. */
+  /** Returns the next offset to assign, which is the exclusive end of the log. */
   long logEndOffset();
 
   /**
-   * The batches from the one that contains {@code startOffset} on, as a region of one segment file.
+   * Returns a region of one segment file, starting at the batch that contains {@code startOffset}.
    *
-   * @param startOffset from {@link #logStartOffset()} to {@link #logEndOffset()}, both inclusive;
-   *     at the end (or at {@code upperBoundOffset}) the answer is empty
-   * @param maxBytes how much to return at most; cut at any byte, as Kafka does: clients drop a last
-   *     partial batch
-   * @param upperBoundOffset exclusive: no batch at or past it is returned
-   * @param wholeFirstBatch return the first batch even when it is larger than {@code maxBytes}
+   * @param startOffset between {@link #logStartOffset()} and {@link #logEndOffset()}, inclusive.
+   *     The region is empty at the log end offset and at {@code upperBoundOffset}.
+   * @param maxBytes the maximum size. As in Kafka, the region may end with a partial batch, which
+   *     clients discard.
+   * @param upperBoundOffset the exclusive upper bound; no batch at or after it is returned
+   * @param wholeFirstBatch whether to return the first batch even if it exceeds {@code maxBytes}
    */
   FileRegion read(long startOffset, int maxBytes, long upperBoundOffset, boolean wholeFirstBatch)
       throws IOException;
 
   /**
-   * The same for a client. What lies in a sealed segment was written long ago and may have been
-   * damaged since, and many clients do not look at checksums, or never ask again for a batch whose
-   * checksum was wrong: the region ends before a damaged batch.
+   * Like {@link #read}, but verifies the checksums in sealed segments and ends the region before a
+   * corrupt batch. Clients are served this way because old data may have been corrupted on disk,
+   * and many clients either ignore checksums or never refetch a batch whose checksum was wrong.
    *
-   * @param budget of the request
-   * @throws DamagedRecordsException when the first batch is damaged
+   * @param budget the verification budget of the request
+   * @throws DamagedRecordsException if the first batch is corrupt
    */
   default FileRegion readSound(
       long startOffset,
@@ -50,56 +50,59 @@ public interface LogView {
   }
 
   /**
-   * Bytes from the batch that contains {@code startOffset} up to {@code upperBoundOffset}, as an
-   * estimate that never says 0 when there is something: for {@code min.bytes}. It accesses no file.
+   * Estimates the bytes from the batch that contains {@code startOffset} up to {@code
+   * upperBoundOffset}, for comparison with a fetch's {@code min.bytes}. The estimate is never 0 if
+   * data is available. This method does not access any file.
    */
   long availableBytes(long startOffset, long upperBoundOffset);
 
   /**
-   * The first record, by offset, whose timestamp is at least {@code timestampMs}; below {@code
-   * upperBoundOffset}.
+   * Returns the first record below {@code upperBoundOffset} whose timestamp is at least {@code
+   * timestampMs}.
    */
   Optional<TimestampedOffset> offsetForTimestamp(long timestampMs, long upperBoundOffset)
       throws IOException;
 
   /**
-   * The record with the largest timestamp in the log, the earliest of equals (KIP-734); below the
-   * bound.
+   * Returns the record with the largest timestamp below the bound, or the first such record if
+   * there are several (KIP-734).
    */
   Optional<TimestampedOffset> maxTimestamp(long upperBoundOffset) throws IOException;
 
-  /** The leader epoch of the newest batch, or -1 for an empty history. */
+  /** Returns the leader epoch of the latest batch, or -1 if the epoch history is empty. */
   int latestLeaderEpoch();
 
-  /** Leader epoch that the record at this offset was written in, or -1 when not known. */
+  /**
+   * Returns the leader epoch in which the record at an offset was written, or -1 if it is unknown.
+   */
   int epochAt(long offset);
 
   /**
-   * Where an epoch ends (KIP-101, KIP-279): the largest known epoch at or below {@code leaderEpoch}
-   * and the offset at which the next one starts, the log end offset for the newest. Epoch -1 and
-   * offset -1 when not known.
+   * Returns the largest known epoch at or below {@code leaderEpoch} and its end offset (KIP-101,
+   * KIP-279). The end offset is the start of the next epoch, or the log end offset for the latest
+   * epoch. Both values are -1 if the epoch is unknown.
    */
   EpochEnd endOffsetForEpoch(int leaderEpoch);
 
   /**
-   * The segment files that have something to read below an offset, in order; none for a log that is
-   * not open.
+   * Returns the segment files that have readable records below an offset, in offset order. The list
+   * is empty if the log is not open.
    */
   default List<SegmentFile> segmentFiles(long upperBoundOffset) throws IOException {
     return List.of();
   }
 
-  /** One of {@link #segmentFiles}, by its base offset. */
+  /** Returns the element of {@link #segmentFiles} with the given base offset. */
   default Optional<SegmentFile> segmentFile(long baseOffset, long upperBoundOffset)
       throws IOException {
     return Optional.empty();
   }
 
   /**
-   * Every whole batch that has an offset of a range, as parts of the segment files in order.
+   * Returns all complete batches that overlap an offset range, as parts of segment files in order.
    *
-   * @param startOffset from {@link #logStartOffset()} to {@link #logEndOffset()}
-   * @param endOffset exclusive; at most what a consumer may read
+   * @param startOffset between {@link #logStartOffset()} and {@link #logEndOffset()}
+   * @param endOffset the exclusive end, which must not exceed what a consumer may read
    */
   default List<SegmentFile> batches(long startOffset, long endOffset) throws IOException {
     return List.of();
@@ -110,32 +113,38 @@ public interface LogView {
     return CompactionState.NONE;
   }
 
-  /** Bytes of all segment files. */
+  /** Returns the total size of all segment files. */
   long sizeBytes();
 
   /**
-   * Aborted transactions that overlap the range, for {@code read_committed} readers; by first
-   * offset.
+   * Returns the aborted transactions that overlap a range, ordered by first offset, for {@code
+   * read_committed} consumers.
    */
   List<AbortedTransaction> abortedTransactions(long startOffset, long upperBoundOffset)
       throws IOException;
 
   /**
-   * @param offset of the record
-   * @param timestampMs of the record
-   * @param leaderEpoch it was written in, or -1
+   * The result of a lookup by timestamp.
+   *
+   * @param offset the record's offset
+   * @param timestampMs the record's timestamp
+   * @param leaderEpoch the leader epoch in which the record was written, or -1
    */
   record TimestampedOffset(long offset, long timestampMs, int leaderEpoch) {}
 
   /**
-   * @param leaderEpoch largest known epoch not above the one asked for, or -1
-   * @param endOffset exclusive end of that epoch, or -1
+   * The end of a leader epoch.
+   *
+   * @param leaderEpoch the largest known epoch at or below the requested one, or -1
+   * @param endOffset the exclusive end offset of that epoch, or -1
    */
   record EpochEnd(int leaderEpoch, long endOffset) {}
 
   /**
-   * @param producerId of the aborted transaction
-   * @param firstOffset of the transaction in this partition
+   * An aborted transaction.
+   *
+   * @param producerId the ID of the transaction's producer
+   * @param firstOffset the transaction's first offset in this partition
    */
   record AbortedTransaction(long producerId, long firstOffset) {}
 }

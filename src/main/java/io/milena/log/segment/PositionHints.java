@@ -3,22 +3,22 @@ package io.milena.log.segment;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where the last look-ups in a segment ended: entries beside the sparse index, so that a reader who
- * goes on where it stopped, or the newest high watermark, is found without scanning. Any thread may
- * read and add; a lost entry costs a scan and nothing else.
+ * Caches the results of recent offset lookups in a segment. The hints supplement the sparse index,
+ * so that the position of a sequential reader or of the high watermark is found without a scan. Any
+ * thread may read and add hints. A hint lost to a race only costs a scan.
  */
 public final class PositionHints {
 
-  /** Every batch before {@code position} ends before {@code offset}; a batch begins there. */
+  /** A batch starts at {@code position}, and all earlier batches end before {@code offset}. */
   public record Hint(long offset, int position) {}
 
-  /** Some readers at different places, and the writer; searched from end to end each time. */
+  /** Enough for the writer and a few readers at different offsets. Lookups are linear. */
   private static final int HINTS_MAX = 8;
 
   private final @Nullable Hint[] hints = new @Nullable Hint[HINTS_MAX];
   private int next;
 
-  /** The hint nearest at or below an offset and a position limit, or null. */
+  /** Returns the closest hint at or below both an offset and a position limit, or null. */
   public @Nullable Hint floor(long offset, int limit) {
     Hint best = null;
     for (Hint hint : hints) {

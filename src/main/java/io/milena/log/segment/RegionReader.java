@@ -9,7 +9,7 @@ import org.apache.kafka.common.network.TransferableChannel;
 import org.apache.kafka.common.record.internal.BaseRecords;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 
-/** Reads a file region into memory, by way of the one thing a region can do: write to a channel. */
+/** Reads a file region into memory by acting as the channel to which the region writes itself. */
 public final class RegionReader implements TransferableChannel {
 
   private final ByteBuffer buffer;
@@ -18,7 +18,7 @@ public final class RegionReader implements TransferableChannel {
     buffer = ByteBuffer.allocate(sizeBytes);
   }
 
-  /** The batches of the region; a last partial one is left out by whoever iterates them. */
+  /** Reads the batches of a region. Iterating over the result skips a partial last batch. */
   public static MemoryRecords read(FileRegion region) throws IOException {
     int sizeBytes = region.sizeInBytes();
     RegionReader reader = new RegionReader(sizeBytes);
@@ -78,7 +78,9 @@ public final class RegionReader implements TransferableChannel {
   @Override
   public void close() {}
 
-  /** The records of a Fetch, which are still in their file where this very node has answered. */
+  /**
+   * Returns fetched records in memory. They are still a file region if this node served the fetch.
+   */
   public static MemoryRecords inMemory(BaseRecords records) {
     try {
       return records instanceof FileRegion region ? read(region) : (MemoryRecords) records;

@@ -6,17 +6,17 @@ import org.apache.kafka.common.record.internal.DefaultRecordsSend;
 import org.apache.kafka.common.record.internal.RecordsSend;
 
 /**
- * A part of a file region, which need not begin or end with a batch.
+ * A part of a file region, which need not be aligned to batch boundaries.
  *
- * @param offset in bytes, from the region's first
- * @param sizeInBytes of the part
+ * @param offset the start of the part, in bytes from the start of the region
+ * @param sizeInBytes the size of the part
  */
 record RegionSlice(FileRegion region, int offset, int sizeInBytes) implements FileRegion {
 
   RegionSlice {
     if (offset < 0 || sizeInBytes < 0 || offset > region.sizeInBytes() - sizeInBytes) {
       throw new IllegalArgumentException(
-          "no %d bytes from %d on in a region of %d"
+          "Invalid slice of %d bytes at position %d in a region of %d bytes"
               .formatted(sizeInBytes, offset, region.sizeInBytes()));
     }
   }

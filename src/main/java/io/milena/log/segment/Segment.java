@@ -16,13 +16,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One segment: a log file, its offset index and its time index.
+ * A log segment, which consists of a log file, an offset index and a time index.
  *
- * <p>The owner of the log appends and truncates; one other thread may flush; any thread reads what
- * a published view says is there. The log file is open only while it is used, and what is read of
- * the indexes goes with it. What the owner adds to the index stays on the heap until a flush, roll
- * or close writes the index files: they matter only for what lies below the recovery point, all
- * else is scanned again after a crash.
+ * <p>The log's owner thread appends and truncates, one other thread may flush, and any thread may
+ * read the data in a published view. The log file is only open while it is in use, and loaded
+ * indexes are released when it is closed. New index entries stay on the heap until a flush, roll or
+ * close writes the index files. Those files are only needed below the recovery point, because
+ * everything above it is scanned again after a crash.
  */
 public final class Segment {
 
@@ -33,17 +33,17 @@ public final class Segment {
   private volatile Path directory;
   private final long baseOffset;
 
-  // What most segments never need is made when it is: a race of readers costs one of them a scan.
+  // Created lazily, as most segments never need these. A race between readers only costs a scan.
   private volatile @Nullable PositionHints hints;
   private volatile @Nullable SoundBytes soundBytes;
   private volatile @Nullable RestingFile channel;
 
   private volatile int sizeBytes;
 
-  /** What has been read of the index files, until the log file rests. */
+  /** The loaded index files, which are cached until the idle log file is closed. */
   private volatile @Nullable Indexes read;
 
-  // What the owner has added entries to; null where the files have them all.
+  // The indexes with entries that are not written yet, or null if the files are complete.
   private volatile @Nullable SegmentIndex offsetIndex;
   private volatile @Nullable SegmentIndex timeIndex;
   private volatile @Nullable TransactionIndex transactions;
@@ -51,10 +51,10 @@ public final class Segment {
   private volatile boolean isDisposed;
   private final long fileId;
 
-  /** Added to the names of the files. */
+  /** The suffix that is appended to the file names. */
   private volatile String suffix = "";
 
-  // The owner's alone:
+  // Confined to the owner thread:
   private int bytesSinceIndexEntry;
   private long maxTimestamp = Long.MIN_VALUE;
   private long offsetOfMaxTimestamp;
@@ -65,7 +65,7 @@ public final class Segment {
   private boolean indexesDirty;
   private boolean toldOfDamage;
 
-  /** How often the index files have been written: what was read before that is of no use. */
+  /** The number of times the index files were written, which invalidates cached indexes. */
   private volatile int written;
 
   private record Indexes(int written, SegmentIndex offsets, SegmentIndex times) {}
@@ -79,7 +79,7 @@ public final class Segment {
     this.offsetOfMaxTimestamp = baseOffset;
   }
 
-  /** A new, empty segment; the log file is made, the indexes are not until they have an entry. */
+  /** Creates an empty segment and its log file. Index files are created once they have an entry. */
   public static Segment create(Path directory, long baseOffset, long nowMs) throws IOException {
     Path file = LogFiles.file(directory, baseOffset, LogFiles.LOG);
     FileChannel.open(
@@ -90,8 +90,7 @@ public final class Segment {
         .close();
     for (String index : INDEXES) {
       Path leftover = LogFiles.file(directory, baseOffset, index);
-      if (Files.exists(
-          leftover)) { // the exception that tells it otherwise costs more than the file
+      if (Files.exists(leftover)) { // Checking first is cheaper than catching an exception.
         Files.delete(leftover);
       }
     }
@@ -100,13 +99,14 @@ public final class Segment {
     return segment;
   }
 
-  /** A segment that is there already, its size taken from the file; nothing is read. */
+  /** Returns a segment for an existing file, reading only the file's attributes. */
   public static Segment existing(Path directory, long baseOffset) throws IOException {
     Path file = LogFiles.file(directory, baseOffset, LogFiles.LOG);
     LogFiles.Attributes found = LogFiles.attributes(file);
     long size = found.sizeBytes();
     if (size > Integer.MAX_VALUE) {
-      throw new IOException(file + " is " + size + " bytes long, more than a segment can be");
+      throw new IOException(
+          file + " is " + size + " bytes long, which exceeds the maximum segment size");
     }
     Segment segment =
         new Segment(directory, baseOffset, found.id(), (int) size, found.modifiedMs());
@@ -122,7 +122,7 @@ public final class Segment {
     return sizeBytes;
   }
 
-  /** Tells this file from one that compaction puts in its place. */
+  /** Returns an ID that distinguishes this file from a replacement written by compaction. */
   public long fileId() {
     return fileId;
   }
@@ -149,7 +149,7 @@ public final class Segment {
     return LogFiles.file(directory, baseOffset, LogFiles.LOG);
   }
 
-  /** The log file, which is opened when it is used; positions are absolute. */
+  /** Returns the log file's channel, which is opened on demand. Use absolute positions only. */
   public RestingFile channel() {
     RestingFile present = channel;
     return present != null ? present : firstChannel();
@@ -188,10 +188,10 @@ public final class Segment {
   }
 
   /**
-   * Makes sure that the log file is at its place: what is written to one that somebody has removed
-   * goes with it. One look at the directory; reads nothing.
+   * Verifies that the log file still exists, because writes to a deleted file would be lost. This
+   * reads only the file's metadata.
    *
-   * @throws FileGoneException when it is not, or another file is there
+   * @throws FileGoneException if the file was deleted or replaced
    */
   public synchronized void checkInPlace() throws IOException {
     Path file = path(LogFiles.LOG);
@@ -220,7 +220,7 @@ public final class Segment {
     return index != null ? index : read().times();
   }
 
-  /** Whether the entries in both index files can be; a damaged index shows as an empty one else. */
+  /** Returns whether both index files are valid. Other methods treat a corrupt index as empty. */
   public boolean hasSoundIndexes() throws IOException {
     return SegmentIndex.read(SegmentIndex.Kind.OFFSET, path(LogFiles.OFFSET_INDEX)).fault() == null
         && SegmentIndex.read(SegmentIndex.Kind.TIME, path(LogFiles.TIME_INDEX)).fault() == null;
@@ -236,7 +236,7 @@ public final class Segment {
               read(SegmentIndex.Kind.OFFSET, path(LogFiles.OFFSET_INDEX)),
               read(SegmentIndex.Kind.TIME, path(LogFiles.TIME_INDEX)));
       read = present;
-      // They go when the log file rests, so it must have been open.
+      // Cached indexes are released when the idle log file is closed, so make sure that it is open.
       channel().size();
     }
     return present;
@@ -256,15 +256,15 @@ public final class Segment {
     if (!toldOfDamage) {
       toldOfDamage = true;
       LOG.warn(
-          "{} is damaged ({}): reading goes on without it, and takes longer. To have it built"
-              + " anew stop the node and run 'milena log repair' for this partition",
+          "Index {} is corrupt ({}). Reads continue without it, but are slower. To rebuild it,"
+              + " stop the node and run 'milena log repair' for this partition",
           file,
           fault);
     }
     return SegmentIndex.empty(kind);
   }
 
-  /** The aborted transactions whose markers lie here, or null when there is none. */
+  /** Returns the index of the transactions aborted in this segment, or null if there is none. */
   public @Nullable TransactionIndex transactions() {
     return transactions;
   }
@@ -277,19 +277,19 @@ public final class Segment {
     }
   }
 
-  /** The offset index of a segment that is being appended to. */
+  /** Returns the offset index of the active segment. */
   public SegmentIndex heapOffsetIndex() {
     SegmentIndex index = offsetIndex;
     return index == null ? SegmentIndex.empty(SegmentIndex.Kind.OFFSET) : index;
   }
 
-  /** The time index of a segment that is being appended to. */
+  /** Returns the time index of the active segment. */
   public SegmentIndex heapTimeIndex() {
     SegmentIndex index = timeIndex;
     return index == null ? SegmentIndex.empty(SegmentIndex.Kind.TIME) : index;
   }
 
-  // ---- written by the owner
+  // ---- methods for the owner thread
 
   /** Adds an aborted transaction whose marker has been appended here. */
   public void addAborted(TransactionIndex.Entry entry) throws IOException {
@@ -301,7 +301,9 @@ public final class Segment {
     index.append(entry);
   }
 
-  /** Writes whole batches at the end of the file; the caller accounts for them with noteBatch. */
+  /**
+   * Writes complete batches at the end of the file. The caller must then call {@link #noteBatch}.
+   */
   public void write(ByteBuffer bytes) throws IOException {
     FileChannel target = channel();
     long position = sizeBytes;
@@ -310,12 +312,14 @@ public final class Segment {
     }
   }
 
-  /** Cuts off what a failed write may have left behind the end. */
+  /** Truncates any bytes that a failed write left after the end of the segment. */
   public void discardPartialWrite() throws IOException {
     channel().truncate(sizeBytes);
   }
 
-  /** Accounts for a batch that has been written at the end, and indexes it where one is due. */
+  /**
+   * Extends the segment by a batch that has been written, and adds an index entry if one is due.
+   */
   public void noteBatch(BatchHeader batch, int indexIntervalBytes) throws IOException {
     if (firstTimestamp == Long.MIN_VALUE) {
       firstTimestamp = batch.maxTimestamp();
@@ -339,7 +343,7 @@ public final class Segment {
     addTimeEntry();
   }
 
-  /** Adds the largest timestamp so far unless the time index has it; timestamps there only grow. */
+  /** Indexes the largest timestamp so far, unless it is already indexed. Entries only increase. */
   private synchronized void addTimeEntry() throws IOException {
     SegmentIndex times = timeIndex();
     if (maxTimestamp >= 0
@@ -349,20 +353,20 @@ public final class Segment {
     }
   }
 
-  /** No more appends: the time index gets its last entry; a flush will write the indexes. */
+  /** Ends appends and adds the final time index entry. The next flush writes the indexes. */
   public void seal() throws IOException {
     addTimeEntry();
     sealed = true;
   }
 
-  /** Takes up appending again, after opening or truncating: the index goes onto the heap. */
+  /** Makes the segment writable again after opening or truncation, using the given heap indexes. */
   public synchronized void unseal(SegmentIndex offsets, SegmentIndex times) {
     offsetIndex = offsets;
     timeIndex = times;
     sealed = false;
   }
 
-  /** Forgets both indexes, to build them anew with noteBatch. */
+  /** Clears both indexes, so that {@link #noteBatch} can rebuild them. */
   synchronized void resetIndexes() {
     offsetIndex = SegmentIndex.empty(SegmentIndex.Kind.OFFSET);
     timeIndex = SegmentIndex.empty(SegmentIndex.Kind.TIME);
@@ -373,7 +377,7 @@ public final class Segment {
     indexesDirty = true;
   }
 
-  /** Forgets the contents, to account for them anew with noteBatch. */
+  /** Resets the size and all indexes, including the transaction index, for a rescan. */
   public void rewind() throws IOException {
     TransactionIndex aborted = transactions;
     if (aborted != null) {
@@ -382,7 +386,9 @@ public final class Segment {
     resetSize();
   }
 
-  /** Forgets size and indexes, to account for the batches anew with noteBatch. */
+  /**
+   * Resets the size and the offset and time indexes, so that {@link #noteBatch} can rebuild them.
+   */
   public void resetSize() {
     sizeBytes = 0;
     forgetPositions();
@@ -394,24 +400,26 @@ public final class Segment {
     soundBytes().clear();
   }
 
-  /** Cuts the file to the size accounted for. */
+  /** Truncates the file to the segment's current size. */
   public void trimFile() throws IOException {
     channel().truncate(sizeBytes);
   }
 
   /**
-   * Cuts everything from a batch on. Index entries of what is cut go; views published earlier keep
-   * theirs.
+   * Truncates the segment and its indexes at a batch. Earlier views retain their index entries.
    *
-   * @param position where that batch begins
-   * @param offset its base offset
+   * @param position the position of the first batch to remove
+   * @param offset the base offset of that batch
    */
   public synchronized void truncate(int position, long offset) throws IOException {
     rewindTo(position, offset);
     channel().truncate(position);
   }
 
-  /** Forgets everything from a batch on, to account for it anew with noteBatch. */
+  /**
+   * Resets the size and indexes to the start of a batch for a rescan, without changing the log
+   * file.
+   */
   public synchronized void rewindTo(int position, long offset) throws IOException {
     SegmentIndex offsets = offsetIndex();
     SegmentIndex times = timeIndex();
@@ -434,10 +442,10 @@ public final class Segment {
   }
 
   /**
-   * Works out what the owner keeps besides the indexes (largest timestamp, bytes since the last
-   * entry) from the indexes and the headers after their last entries.
+   * Restores the largest timestamp and the bytes since the last index entry, from the indexes and
+   * the batch headers after their last entries.
    *
-   * @return offset after the last batch, or the base offset of an empty segment
+   * @return the offset after the last batch, or the base offset if the segment is empty
    */
   public long restoreCounters() throws IOException {
     SegmentIndex offsets = offsetIndex();
@@ -467,7 +475,10 @@ public final class Segment {
     return nextOffset;
   }
 
-  /** The first batch's timestamp, from which {@code segment.ms} counts; min value when empty. */
+  /**
+   * Returns the first batch's timestamp, from which {@code segment.ms} is measured, or {@code
+   * Long.MIN_VALUE} if the segment is empty.
+   */
   public long firstTimestamp() throws IOException {
     if (firstTimestamp == Long.MIN_VALUE && sizeBytes > 0) {
       BatchHeader first = BatchScanner.headers(channel(), 0, sizeBytes).next();
@@ -480,7 +491,9 @@ public final class Segment {
     return createdMs;
   }
 
-  /** Largest timestamp so far of a segment being appended to; min value when there is none. */
+  /**
+   * Returns the largest timestamp of the active segment, or {@code Long.MIN_VALUE} if it has none.
+   */
   public long maxTimestampSoFar() {
     return maxTimestamp;
   }
@@ -489,7 +502,7 @@ public final class Segment {
     return offsetOfMaxTimestamp;
   }
 
-  /** Largest timestamp of a sealed segment; of its file where no record has one. */
+  /** Returns the largest record timestamp, or the file's modification time if no record has one. */
   public long largestTimestamp() throws IOException {
     if (maxTimestamp < 0 && sealed) {
       SegmentIndex times = timeIndex();
@@ -503,10 +516,10 @@ public final class Segment {
   // ---- flushing, closing, deleting
 
   /**
-   * Forces the log file, and once sealed the indexes: a crash has the active segment scanned
-   * anyway. May run beside appends.
+   * Syncs the log file, and also the indexes if the segment is sealed. The active segment's indexes
+   * are rebuilt after a crash anyway. May run concurrently with appends.
    *
-   * @throws FileGoneException when what has been forced is no longer in the directory
+   * @throws FileGoneException if the synced file has been deleted or replaced
    */
   public void flush() throws IOException {
     boolean withIndexes = sealed;
@@ -515,7 +528,7 @@ public final class Segment {
       forced.force(false);
     } catch (IOException e) {
       if (isDisposed) {
-        // Retention was quicker: there is nothing left to keep.
+        // Retention has deleted the segment, so there is nothing to flush.
         return;
       }
       throw ForceFailedException.of(file(), e);
@@ -531,8 +544,8 @@ public final class Segment {
   }
 
   /**
-   * Writes the index files when they are behind; a sealed segment's leave the heap. An empty
-   * segment needs none, and there are thousands of them.
+   * Writes the index files if they are out of date, and releases a sealed segment's heap indexes.
+   * No files are created for empty segments, of which there may be thousands.
    */
   public synchronized void writeIndexes(boolean force) throws IOException {
     if (indexesDirty
@@ -556,7 +569,7 @@ public final class Segment {
     closeQuietly();
   }
 
-  /** Closes what is open, for files that are about to be deleted. */
+  /** Closes the files without flushing, because they are about to be deleted. */
   public void closeQuietly() throws IOException {
     TransactionIndex aborted = transactions;
     if (aborted != null) {
@@ -568,20 +581,20 @@ public final class Segment {
     }
   }
 
-  /** The directory has got another name. */
+  /** Updates the segment's path after its directory was renamed. */
   public void movedTo(Path newDirectory) {
     directory = newDirectory;
   }
 
   /**
-   * The log goes on with other files: nobody looks for these in the directory any more, nor writes
-   * their indexes. Readers of earlier views go on.
+   * Stops checking these files and writing their indexes, because the log has switched to other
+   * files. Readers of earlier views are not affected.
    */
   public synchronized void retire() {
     isDisposed = true;
   }
 
-  /** Renames every file of the segment; readers of earlier views go on with what is open. */
+  /** Renames all files of the segment. Readers of earlier views can continue to read them. */
   public synchronized void rename(String newSuffix) throws IOException {
     channel()
         .undisturbed(() -> {
@@ -608,7 +621,7 @@ public final class Segment {
     }
   }
 
-  /** Removes the files and closes the channel: readers of earlier views fail from now on. */
+  /** Deletes the files and closes the channel. Reads through earlier views fail afterwards. */
   public synchronized void dispose() throws IOException {
     isDisposed = true;
     TransactionIndex aborted = transactions;

@@ -10,8 +10,8 @@ import java.nio.file.StandardOpenOption;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a sealed log file from its start in pieces of whole batches, each checked against its
- * checksum. Holds one buffer, as large as a piece or the largest batch.
+ * Reads a sealed log file sequentially in chunks of complete batches, verifying each checksum. It
+ * uses one buffer, which grows if a batch is larger than a chunk.
  */
 public final class SegmentBatches implements Closeable {
 
@@ -22,8 +22,10 @@ public final class SegmentBatches implements Closeable {
   private long position;
 
   /**
-   * @param sizeBytes of the file that are to be read
-   * @param buffer to read into first; {@link #buffer()} is what it has become
+   * Opens a log file.
+   *
+   * @param sizeBytes the number of bytes to read from the file
+   * @param buffer the initial buffer; {@link #buffer()} returns its replacement if it had to grow
    */
   public SegmentBatches(Path file, long sizeBytes, ByteBuffer buffer) throws IOException {
     this.file = file;
@@ -37,10 +39,10 @@ public final class SegmentBatches implements Closeable {
   }
 
   /**
-   * The next piece, from position 0 to limit of the buffer, valid until the next call; null at the
-   * end.
+   * Returns the next chunk, or null at the end. The chunk extends from position 0 to the buffer's
+   * limit and is valid until the next call.
    *
-   * @throws IOException naming file and byte, when a batch there is damaged
+   * @throws IOException if a batch is corrupt; the message names the file and the position
    */
   public @Nullable ByteBuffer next() throws IOException {
     if (position >= endPosition) {
@@ -62,13 +64,13 @@ public final class SegmentBatches implements Closeable {
     buffer.clear().limit((int) Math.min(buffer.capacity(), endPosition - position));
     while (buffer.hasRemaining()) {
       if (channel.read(buffer, position + buffer.position()) < 0) {
-        throw new IOException(file + " is shorter than the " + endPosition + " bytes of its log");
+        throw new IOException(file + " is shorter than the expected " + endPosition + " bytes");
       }
     }
     buffer.flip();
   }
 
-  /** Bytes of the whole, sound batches that the buffer begins with. */
+  /** Returns the total size of the complete, valid batches at the start of the buffer. */
   private int checkedBytes() throws IOException {
     int at = 0;
     while (buffer.limit() - at >= BatchLayout.HEADER_BYTES) {
@@ -86,7 +88,7 @@ public final class SegmentBatches implements Closeable {
 
   private int firstBatchBytes() throws IOException {
     if (buffer.limit() < BatchLayout.HEADER_BYTES) {
-      throw damaged(0, "there is no whole batch");
+      throw damaged(0, "incomplete batch");
     }
     return batchBytes(0);
   }
@@ -96,13 +98,13 @@ public final class SegmentBatches implements Closeable {
     if (batchBytes < BatchLayout.HEADER_BYTES
         || batchBytes > endPosition - position - at
         || BatchLayout.magic(buffer, at) != BatchLayout.CURRENT_MAGIC) {
-      throw damaged(at, "there is no whole batch");
+      throw damaged(at, "incomplete or malformed batch");
     }
     return batchBytes;
   }
 
   private IOException damaged(int at, String what) {
-    return new IOException(file + " is damaged at byte " + (position + at) + ": " + what);
+    return new IOException(file + " is corrupt at byte " + (position + at) + ": " + what);
   }
 
   @Override

@@ -3,20 +3,20 @@ package io.milena.log.segment;
 import java.util.OptionalLong;
 
 /**
- * A segment file as readers may see it.
+ * The part of a segment file that is visible to readers.
  *
- * @param baseOffset which names the file
- * @param endOffset exclusive end of the offsets in it that can be read
- * @param bytes what can be read of it: whole batches, all of the file but for what was deleted
- *     (DeleteRecords) and what consumers may not see yet
- * @param firstTimestampMs largest timestamp of the first batch
- * @param newestTimestampMs largest timestamp of all
- * @param tag differs whenever the bytes differ: changes with compaction, growth and truncation, not
- *     with a restart
- * @param sealed whether the file is complete
- * @param changedMs when a complete file was last changed, milliseconds since 1970; empty where that
- *     does not tell whether the bytes are the same: they grow, begin within the file, or the file
- *     system does not say it
+ * @param baseOffset the base offset, which names the file
+ * @param endOffset the exclusive end of the readable offsets
+ * @param bytes the readable batches, which exclude records removed by DeleteRecords and records
+ *     that consumers may not see yet
+ * @param firstTimestampMs the largest timestamp of the first batch
+ * @param newestTimestampMs the largest timestamp of all batches
+ * @param tag a version tag that changes whenever the bytes change, through compaction, appends or
+ *     truncation, and is stable across restarts
+ * @param sealed whether the segment no longer receives appends
+ * @param changedMs when a sealed file last changed, in epoch milliseconds. It is empty if the time
+ *     does not identify the bytes because they are still growing or start within the file, or if
+ *     the file system does not provide it.
  */
 public record SegmentFile(
     long baseOffset,

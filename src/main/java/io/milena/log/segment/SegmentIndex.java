@@ -12,22 +12,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The entries of one index of a segment, in Kafka's layout. A value: a later entry makes a new
- * {@code SegmentIndex} over the same buffer, so a reader sees exactly the entries its own value
- * counts.
+ * The entries of a segment's offset or time index, in Kafka's format. Instances are immutable
+ * values: adding an entry returns a new {@code SegmentIndex} that shares the buffer, so a reader
+ * only sees the entries that its own instance counts.
  *
  * <pre>
- *   .index      relative offset (4) | position in the log file (4)
- *   .timeindex  timestamp (8)       | relative offset (4)
+ * .index      relative offset (4) | position in the log file (4)
+ * .timeindex  timestamp (8)       | relative offset (4)
  * </pre>
  *
- * <p>Entries of an active segment live on the heap and reach the file when the segment is flushed,
- * rolled or closed; those of older segments are read when they are needed, and mapped where there
- * are many.
+ * <p>The entries of an active segment are on the heap, and are written to the file when the segment
+ * is flushed, rolled or closed. The indexes of older segments are loaded on demand, and
+ * memory-mapped if they are large.
  */
 public record SegmentIndex(Kind kind, ByteBuffer buffer, int count) {
 
-  /** Which index, and with it the size of an entry. */
+  /** The type of an index, which determines the size of its entries. */
   public enum Kind {
     OFFSET(8),
     TIME(12);
@@ -45,9 +45,10 @@ public record SegmentIndex(Kind kind, ByteBuffer buffer, int count) {
   private static final int FIRST_ENTRIES = 16;
 
   /**
-   * Up to here an index is read, not mapped: a process may have 65,530 memory maps, and they stay
-   * until the garbage collector has found them. With the usual settings it is that of 8 MiB of
-   * records, so that a node needs hundreds of GiB in small segments to come near.
+   * Indexes up to this size are read instead of mapped, because a process may have only 65,530
+   * memory maps and each remains until it is garbage collected. With default settings this size
+   * indexes 8 MiB of records, so a node needs hundreds of GiB in small segments to approach the
+   * limit.
    */
   static final int READ_BYTES_MAX = 16 << 10;
 
@@ -55,12 +56,12 @@ public record SegmentIndex(Kind kind, ByteBuffer buffer, int count) {
   private static final SegmentIndex NO_OFFSETS = new SegmentIndex(Kind.OFFSET, NO_ENTRIES, 0);
   private static final SegmentIndex NO_TIMES = new SegmentIndex(Kind.TIME, NO_ENTRIES, 0);
 
-  /** An index without entries; takes no memory until the first. */
+  /** Returns an empty index, which allocates no memory until an entry is added. */
   public static SegmentIndex empty(Kind kind) {
     return kind == Kind.OFFSET ? NO_OFFSETS : NO_TIMES;
   }
 
-  /** The entries of an index file. */
+  /** Loads an index file. */
   public static SegmentIndex read(Kind kind, Path file) throws IOException {
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
       int count = (int) (channel.size() / kind.entryBytes);
@@ -72,7 +73,9 @@ public record SegmentIndex(Kind kind, ByteBuffer buffer, int count) {
     }
   }
 
-  /** Mapped where there are many; read where the process gets no more maps. */
+  /**
+   * Maps a large index. Reads a small one, or any index if the process has run out of memory maps.
+   */
   static ByteBuffer entries(FileChannel channel, int bytes) throws IOException {
     if (bytes > READ_BYTES_MAX) {
       try {
@@ -83,7 +86,7 @@ public record SegmentIndex(Kind kind, ByteBuffer buffer, int count) {
         }
         if (!IS_SHORT.getAndSet(true)) {
           LOG.warn(
-              "indexes are read to the heap, as they cannot be mapped: {}",
+              "Reading indexes into the heap because they cannot be memory-mapped: {}",
               Shortage.MEMORY.remedy());
         }
       }
@@ -91,24 +94,24 @@ public record SegmentIndex(Kind kind, ByteBuffer buffer, int count) {
     return SegmentReader.readFully(channel, 0, bytes);
   }
 
-  /** Relative offset of an entry of an offset index, or of a time index. */
+  /** Returns the relative offset of an entry of an offset or time index. */
   public int relativeOffset(int entry) {
     return kind == Kind.OFFSET
         ? buffer.getInt(entry * kind.entryBytes)
         : buffer.getInt(entry * kind.entryBytes + Long.BYTES);
   }
 
-  /** Position of an entry of an offset index. */
+  /** Returns the file position of an offset index entry. */
   public int position(int entry) {
     return buffer.getInt(entry * kind.entryBytes + Integer.BYTES);
   }
 
-  /** Timestamp of an entry of a time index. */
+  /** Returns the timestamp of a time index entry. */
   public long timestamp(int entry) {
     return buffer.getLong(entry * kind.entryBytes);
   }
 
-  /** The last entry whose relative offset is at most the one given, or -1. */
+  /** Returns the last entry whose relative offset is at most the given one, or -1. */
   public int floorByOffset(long relativeOffset) {
     int low = 0;
     int high = count - 1;
@@ -123,7 +126,7 @@ public record SegmentIndex(Kind kind, ByteBuffer buffer, int count) {
     return high;
   }
 
-  /** The last entry of a time index whose timestamp is below the one given, or -1. */
+  /** Returns the last time index entry whose timestamp is below the given one, or -1. */
   int lastBelowTimestamp(long timestampMs) {
     int low = 0;
     int high = count - 1;
@@ -138,7 +141,7 @@ public record SegmentIndex(Kind kind, ByteBuffer buffer, int count) {
     return high;
   }
 
-  /** With one more entry of an offset index; shares the buffer where it has room. */
+  /** Returns an offset index with one more entry. It shares the buffer if that has capacity. */
   public SegmentIndex withOffset(int relativeOffset, int position) {
     ByteBuffer target = withRoom();
     target.putInt(count * kind.entryBytes, relativeOffset);
@@ -146,7 +149,7 @@ public record SegmentIndex(Kind kind, ByteBuffer buffer, int count) {
     return new SegmentIndex(kind, target, count + 1);
   }
 
-  /** With one more entry of a time index; shares the buffer where it has room. */
+  /** Returns a time index with one more entry. It shares the buffer if that has capacity. */
   public SegmentIndex withTimestamp(long timestampMs, int relativeOffset) {
     ByteBuffer target = withRoom();
     target.putLong(count * kind.entryBytes, timestampMs);
@@ -155,8 +158,8 @@ public record SegmentIndex(Kind kind, ByteBuffer buffer, int count) {
   }
 
   /**
-   * The first entries only, in a buffer of their own: entries added to the result must not change
-   * what holders of this value see.
+   * Returns the first entries in a new buffer, so that entries added to the result do not affect
+   * the readers of this instance.
    */
   SegmentIndex truncated(int entries) {
     ByteBuffer copy = ByteBuffer.allocate(entries * kind.entryBytes);
@@ -164,7 +167,7 @@ public record SegmentIndex(Kind kind, ByteBuffer buffer, int count) {
     return new SegmentIndex(kind, copy, entries);
   }
 
-  /** The same entries in memory that more can be added to. */
+  /** Returns the same entries in a writable heap buffer. */
   public SegmentIndex onHeap() {
     return buffer.isReadOnly() ? truncated(count) : this;
   }
@@ -174,7 +177,7 @@ public record SegmentIndex(Kind kind, ByteBuffer buffer, int count) {
   }
 
   /**
-   * What is wrong with the entries by themselves, or null: offsets and timestamps never go back.
+   * Checks that the entries are in order. Returns a description of the first bad entry, or null.
    */
   public @Nullable String fault() {
     for (int i = 0; i < count; i++) {
@@ -191,7 +194,7 @@ public record SegmentIndex(Kind kind, ByteBuffer buffer, int count) {
     return null;
   }
 
-  /** Writes the entries as the whole of a file; forces it when asked. */
+  /** Replaces the contents of a file with the entries, and syncs it if {@code force} is true. */
   public void writeTo(Path file, boolean force) throws IOException {
     try (FileChannel channel =
         FileChannel.open(

@@ -10,24 +10,24 @@ import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Look-ups in one segment as a view shows it. A small value made for each look-up.
+ * Performs lookups in one segment as of a view. This lightweight value is created for each lookup.
  *
- * @param sizeBytes what the view shows of the segment
+ * @param sizeBytes the size of the segment in the view
  */
 public record SegmentReader(
     Segment segment, int sizeBytes, SegmentIndex offsets, SegmentIndex times) {
 
   /**
-   * A batch and where it lies.
+   * A batch and its position in the segment file.
    *
-   * @param positionBytes of its first byte
+   * @param positionBytes the position of the batch's first byte
    */
   public record Located(int positionBytes, BatchHeader header) {}
 
   /**
-   * The first batch that ends at or past an offset, or null when there is none.
+   * Returns the first batch that ends at or after an offset, or null if there is none.
    *
-   * @throws IOException also when the file does not hold whole batches there
+   * @throws IOException if the file cannot be read or does not contain valid batches
    */
   public @Nullable Located find(long offset) throws IOException {
     PositionHints.Hint hint = segment.hints().floor(offset, sizeBytes);
@@ -49,7 +49,7 @@ public record SegmentReader(
     return null;
   }
 
-  /** Whether a batch lies where the index says: a damaged index costs time, not records. */
+  /** Verifies an index entry, so that a corrupt index slows reads down but never skips records. */
   private boolean isWhereIndexed(int entry) throws IOException {
     if (offsets.position(entry) >= sizeBytes) {
       return false;
@@ -61,7 +61,9 @@ public record SegmentReader(
         && batch.baseOffset() <= segment.baseOffset() + offsets.relativeOffset(entry);
   }
 
-  /** Where the batches that end before an offset end: at the first batch that reaches it. */
+  /**
+   * Returns the position of the first batch that ends at or after an offset, or the segment's size.
+   */
   public int positionOf(long offset) throws IOException {
     PositionHints.Hint hint = segment.hints().floor(offset, sizeBytes);
     if (hint != null && hint.offset() == offset) {
@@ -71,11 +73,13 @@ public record SegmentReader(
     return batch == null ? sizeBytes : batch.positionBytes();
   }
 
-  /** The first record at or past an offset whose timestamp is at least the one given, or null. */
+  /**
+   * Returns the first record in an offset range whose timestamp is at least the given one, or null.
+   */
   public LogView.@Nullable TimestampedOffset firstAtOrAfter(
       long timestampMs, long startOffset, long upperBoundOffset) throws IOException {
     int entry = times.lastBelowTimestamp(timestampMs);
-    // All records up to an index entry have timestamps up to the entry's.
+    // No record up to an index entry has a larger timestamp than the entry.
     long from =
         entry < 0
             ? startOffset
@@ -105,7 +109,7 @@ public record SegmentReader(
     return null;
   }
 
-  /** The first of the batches with the largest timestamp below an offset bound, or null. */
+  /** Returns the first batch with the largest timestamp in an offset range, or null. */
   public @Nullable Located maxTimestampBatch(long startOffset, long upperBoundOffset)
       throws IOException {
     Located best = null;
@@ -142,10 +146,10 @@ public record SegmentReader(
   }
 
   /**
-   * How many of so many bytes are sound.
+   * Verifies a range and returns the size of its valid prefix.
    *
-   * @param first where they begin
-   * @throws DamagedRecordsException when the first batch is not
+   * @param first the batch at which the range starts
+   * @throws DamagedRecordsException if the first batch is corrupt
    */
   public int soundBytes(Located first, int bytes, CheckBudget budget) throws IOException {
     int from = first.positionBytes();
@@ -158,7 +162,7 @@ public record SegmentReader(
     return sound;
   }
 
-  /** The records of one batch, read from the file. */
+  /** Reads the records of one batch from the file. */
   public Iterable<Record> records(int positionBytes, int batchSizeBytes) throws IOException {
     return MemoryRecords.readableRecords(
             readFully(segment.channel(), positionBytes, batchSizeBytes))

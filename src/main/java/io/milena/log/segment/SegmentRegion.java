@@ -8,9 +8,9 @@ import org.apache.kafka.common.record.internal.RecordsSend;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A stretch of a segment file, or nothing.
+ * A possibly empty range of a segment file.
  *
- * @param channel of the segment; null when the region is empty
+ * @param channel the segment's channel, or null if the region is empty
  */
 public record SegmentRegion(
     @Nullable FileChannel channel, long positionBytes, int sizeInBytes, long firstBatchBaseOffset)
@@ -34,8 +34,9 @@ public record SegmentRegion(
     long from = positionBytes + offset;
     int sent = (int) destination.transferFrom(channel, from, count);
     if (sent <= 0 && channel.size() <= from) {
-      // Otherwise the sender would wait for ever for bytes that a truncation has taken.
-      throw new IOException("the log was truncated to below byte " + from + " while it was sent");
+      // Otherwise the sender would wait forever for bytes that were truncated.
+      throw new IOException(
+          "the log was truncated to below byte " + from + " while it was being sent");
     }
     return sent;
   }

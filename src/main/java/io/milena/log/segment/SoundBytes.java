@@ -5,8 +5,8 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * Which bytes of a sealed segment have been read and found sound since the node started, so that
- * most reads check one batch only. Any thread may ask; what is forgotten is checked once more.
+ * Tracks the range of a sealed segment that has been verified since the node started, so that most
+ * reads only verify one batch. Any thread may use it. A range that is forgotten is verified again.
  */
 final class SoundBytes {
 
@@ -20,11 +20,13 @@ final class SoundBytes {
   private volatile Range known = new Range(0, 0);
 
   /**
-   * Checks a stretch that begins with a batch. The first batch is checked each time: who comes back
-   * for it may have found it damaged.
+   * Verifies a range that starts at a batch. The first batch is always verified, because a client
+   * may be refetching it after finding it corrupt.
    *
-   * @param to exclusive; not before the end of the first batch, but maybe within another
-   * @return up to where it may be sent: its beginning when the first batch is damaged
+   * @param to the exclusive end, which must not be inside the first batch but may be inside a later
+   *     one
+   * @return the end of the bytes that may be sent, which is the start of the range if the first
+   *     batch is corrupt
    */
   int check(SegmentReader reader, SegmentReader.Located first, int to, CheckBudget budget)
       throws IOException {
@@ -58,7 +60,7 @@ final class SoundBytes {
             : new Range(from, to);
   }
 
-  /** The bytes are others from now on. */
+  /** Forgets the verified range after the segment's contents have changed. */
   void clear() {
     known = new Range(0, 0);
   }

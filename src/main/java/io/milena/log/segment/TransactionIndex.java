@@ -16,8 +16,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The aborted transactions whose marker lies in one segment, in the order of their markers: the
- * segment's {@code .txnindex} file in Kafka's format. There is no file while there is no entry.
+ * A segment's {@code .txnindex} file in Kafka's format. It lists the aborted transactions whose
+ * markers are in the segment, in marker order. The file is created with the first entry.
  *
  * <pre>
  *  0 version            int16  0
@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
  * 26 last stable offset int64  when the marker was written
  * </pre>
  *
- * One thread writes; any thread reads what is complete. Upstream: TransactionIndex, AbortedTxn.
+ * <p>One thread writes, and any thread may read the complete entries. This corresponds to Kafka's
+ * TransactionIndex and AbortedTxn.
  */
 public final class TransactionIndex implements Closeable {
 
@@ -36,7 +37,7 @@ public final class TransactionIndex implements Closeable {
   private static final short VERSION = 0;
   private static final int ENTRY_BYTES = 34;
 
-  /** Entries read from the file at a time. */
+  /** The number of entries per read. */
   private static final int READ_CHUNK_ENTRIES = 128;
 
   private volatile Path file;
@@ -50,12 +51,13 @@ public final class TransactionIndex implements Closeable {
   }
 
   /**
-   * An aborted transaction as the index keeps it.
+   * An aborted transaction.
    *
-   * @param producerId of the transaction
-   * @param firstOffset of its first record
-   * @param lastOffset of its marker
-   * @param lastStableOffset once it had been decided: readers bounded by it need look no further
+   * @param producerId the ID of the transaction's producer
+   * @param firstOffset the offset of its first record
+   * @param lastOffset the offset of its marker
+   * @param lastStableOffset the LSO after the abort; a read that ends at or below it needs no later
+   *     entries
    */
   public record Entry(long producerId, long firstOffset, long lastOffset, long lastStableOffset) {
 
@@ -65,10 +67,11 @@ public final class TransactionIndex implements Closeable {
   }
 
   /**
-   * Opens the index in this file, if the file exists. A torn or nonsensical tail is cut off; then
-   * {@link #wasDamaged} is true and the caller must replay the segment to add what is missing.
+   * Opens an index, whose file need not exist. An incomplete or invalid tail is truncated. In that
+   * case {@link #wasDamaged} returns true, and the caller must replay the segment to restore the
+   * missing entries.
    *
-   * @param segmentBaseOffset no marker lies before it
+   * @param segmentBaseOffset the lowest valid offset of a marker
    */
   public static TransactionIndex open(Path file, long segmentBaseOffset) throws IOException {
     TransactionIndex index = new TransactionIndex(file);
@@ -90,7 +93,7 @@ public final class TransactionIndex implements Closeable {
     return index;
   }
 
-  /** The entries of the index in this file, which must exist; opens nothing for longer. */
+  /** Reads all entries of an existing index file and closes it again. */
   public static List<Entry> read(Path file) throws IOException {
     try (TransactionIndex index = new TransactionIndex(file)) {
       index.entryCount = (int) (index.channel().size() / ENTRY_BYTES);
@@ -98,12 +101,12 @@ public final class TransactionIndex implements Closeable {
     }
   }
 
-  /** True when opening had to cut something off. */
+  /** Returns whether {@link #open} truncated an invalid tail. */
   boolean wasDamaged() {
     return damaged;
   }
 
-  /** Adds a transaction; markers come in offset order. */
+  /** Appends a transaction. Markers must be added in offset order. */
   public void append(Entry entry) throws IOException {
     if (entry.lastOffset() <= lastEntryOffset) {
       throw new IllegalArgumentException(
@@ -128,11 +131,11 @@ public final class TransactionIndex implements Closeable {
   }
 
   /**
-   * Adds to {@code found} the aborted transactions that overlap a range of offsets.
+   * Adds the aborted transactions that overlap an offset range to {@code found}.
    *
-   * @param startOffset inclusive
-   * @param upperBoundOffset exclusive
-   * @return true when no later segment can have any more of them
+   * @param startOffset the inclusive start of the range
+   * @param upperBoundOffset the exclusive end of the range
+   * @return true if later segments need not be searched
    */
   public boolean collect(long startOffset, long upperBoundOffset, List<AbortedTransaction> found)
       throws IOException {
@@ -147,7 +150,7 @@ public final class TransactionIndex implements Closeable {
     return false;
   }
 
-  /** All entries, in order. */
+  /** Returns all entries in order. */
   List<Entry> entries() throws IOException {
     int count = entryCount;
     List<Entry> entries = new ArrayList<>(count);
@@ -168,7 +171,7 @@ public final class TransactionIndex implements Closeable {
       }
       chunk.flip();
       while (chunk.hasRemaining()) {
-        chunk.getShort(); // the version: there is only one
+        chunk.getShort(); // Skip the version; only one exists.
         entries.add(new Entry(chunk.getLong(), chunk.getLong(), chunk.getLong(), chunk.getLong()));
       }
     }
@@ -179,7 +182,7 @@ public final class TransactionIndex implements Closeable {
     return entryCount == 0;
   }
 
-  /** Drops the transactions whose marker lies at or past an offset. */
+  /** Removes the transactions whose marker is at or after an offset. */
   public void truncateTo(long offset) throws IOException {
     if (lastEntryOffset < offset) {
       return;
@@ -203,14 +206,14 @@ public final class TransactionIndex implements Closeable {
     lastEntryOffset = all.isEmpty() ? -1 : all.getLast().lastOffset();
   }
 
-  /** Forces what was appended to disk. */
+  /** Syncs the appended entries to disk. */
   public void flush() throws IOException {
     if (channel != null) {
       channel.force(true);
     }
   }
 
-  /** Gives the file, if there is one, a new name. */
+  /** Renames the file if it exists. */
   void renameTo(Path target) throws IOException {
     channel()
         .undisturbed(() -> {

@@ -1,6 +1,6 @@
 /**
- * Segment files with their indexes, as they lie on disk: write, look up, cut into regions for
- * sockets; and the view of them that readers get.
+ * Segment files and their indexes on disk. This package writes them, looks up offsets and
+ * timestamps, provides file regions for zero-copy transfer, and defines the view that readers use.
  */
 @NullMarked
 package io.milena.log.segment;

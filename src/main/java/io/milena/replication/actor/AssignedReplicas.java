@@ -14,60 +14,60 @@ import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replicas that the newest metadata image assigns to this node, by partition, topic and replica
- * set. Any thread may look one up by its partition, or go through all; the rest is for the image
- * thread.
+ * The replicas that the latest metadata image assigns to this node, indexed by partition, topic and
+ * replica set. Lookups by partition and iteration are thread-safe. All other methods must be called
+ * on the image thread, which applies metadata images.
  */
 final class AssignedReplicas {
 
   private final Map<TopicPartition, ReplicaHandle> byPartition = new ConcurrentHashMap<>();
 
-  /** Image thread only, as {@link #bySet}. */
+  /** Confined to the image thread, like {@link #bySet}. */
   private final Map<Uuid, List<ReplicaHandle>> byTopic = new HashMap<>();
 
-  /** Most replicas of a node may be in one set, so that each is found at once. */
+  /**
+   * The values are sets for fast removal, because one replica set may hold most of the replicas.
+   */
   private final Map<Integer, Set<ReplicaHandle>> bySet = new HashMap<>();
 
-  /** The replica of a partition, or null. Any thread. */
+  /** Returns the replica of a partition, or null. This method is thread-safe. */
   @Nullable ReplicaHandle find(TopicPartition partition) {
     return byPartition.get(partition);
   }
 
-  /** Every replica, as they are whenever it is gone through. Any thread. */
+  /** Returns a live view of all replicas. This method is thread-safe. */
   Collection<ReplicaHandle> all() {
     return byPartition.values();
   }
 
-  /** Whether a replica is still assigned to this node. Any thread. */
+  /** Returns whether a replica is still assigned to this node. This method is thread-safe. */
   boolean has(ReplicaHandle handle) {
     return byPartition.get(handle.partition()) == handle;
   }
 
-  /** Those of a topic, as they are now. Image thread. */
+  /** Returns a snapshot of a topic's replicas. */
   List<ReplicaHandle> ofTopic(Uuid topicId) {
     return List.copyOf(byTopic.getOrDefault(topicId, List.of()));
   }
 
-  /** Those of a replica set, as they are now. Image thread. */
+  /** Returns a snapshot of the replicas in a replica set. */
   List<ReplicaHandle> ofSet(int setId) {
     return List.copyOf(bySet.getOrDefault(setId, Set.of()));
   }
 
-  /** Image thread. */
   void add(ReplicaHandle handle) {
     byPartition.put(handle.partition(), handle);
     byTopic.computeIfAbsent(handle.topicId(), _ -> new ArrayList<>()).add(handle);
     bySet.computeIfAbsent(handle.replicaSetId(), _ -> new LinkedHashSet<>()).add(handle);
   }
 
-  /** The partition of a replica is in another set from now on. Image thread. */
+  /** Moves a replica's partition to another replica set. */
   void changeSet(ReplicaHandle handle, int newSetId) {
     removeFrom(bySet, handle.replicaSetId(), handle);
     handle.replicaSetId(newSetId);
     bySet.computeIfAbsent(newSetId, _ -> new LinkedHashSet<>()).add(handle);
   }
 
-  /** Image thread. */
   void remove(ReplicaHandle handle) {
     byPartition.remove(handle.partition(), handle);
     removeFrom(byTopic, handle.topicId(), handle);

@@ -13,12 +13,12 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The executor of the replica dispatcher: a mailbox that a {@link CarrierThread} (a network loop)
- * schedules runs on that thread; one that any other thread schedules runs on a small pool. An actor
- * that is already running elsewhere just gets the message, so an actor is still on one thread at a
- * time.
+ * Configures the executor of the replica dispatcher. A mailbox that is scheduled by a {@link
+ * CarrierThread} (a network event loop) runs on that thread, and one that is scheduled by any other
+ * thread runs on a small pool. If the actor is already running elsewhere, the message is only
+ * enqueued, so an actor still runs on one thread at a time.
  *
- * <p>Configuration: {@code threads}, the size of the pool while no replica is blocked.
+ * <p>The {@code threads} setting is the size of the pool while no replica is blocked.
  */
 public final class CarrierExecutorConfigurator extends ExecutorServiceConfigurator {
 

@@ -16,8 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Closes the logs of a node that stops, and marks each directory in which that worked for all of
- * them: the next start will scan nothing there. Used once, by one thread, which it blocks.
+ * Closes the logs at shutdown, and writes the clean shutdown marker in each directory whose logs
+ * all closed successfully, so that the next startup skips recovery there. An instance is used once,
+ * and blocks the calling thread.
  */
 final class CleanShutdown {
 
@@ -27,7 +28,7 @@ final class CleanShutdown {
   private final LogDirectories directories;
   private final ReplicaCheckpoints checkpoints;
 
-  /** Those with a log that the next start has to check. */
+  /** The directories with a log that needs recovery at the next startup. */
   private final Set<LogDirectory> unclean = new HashSet<>();
 
   CleanShutdown(
@@ -40,7 +41,9 @@ final class CleanShutdown {
   }
 
   /**
-   * @param onProgress told how many logs are closed, of how many
+   * Closes all logs and writes the checkpoints and markers.
+   *
+   * @param onProgress receives the number of closed logs and the total
    */
   void run(BiConsumer<Integer, Integer> onProgress) {
     boolean noted = checkpoints.writeHighWatermarks();
@@ -58,7 +61,7 @@ final class CleanShutdown {
       if (handle.tell(new ReplicaCommand.Close(done))) {
         closing.put(handle, done);
       } else {
-        // It could not be opened, so it may still have to be recovered.
+        // The log could not be opened, so it may still need recovery.
         noteUnclean(handle);
       }
     }
@@ -75,7 +78,7 @@ final class CleanShutdown {
       } catch (RuntimeException failure) {
         noteUnclean(entry.getKey());
         if (entry.getKey().view().role() != ReplicaRole.OFFLINE) {
-          LOG.error("a log could not be closed cleanly: {}", failure.getMessage());
+          LOG.error("Failed to close a log cleanly: {}", failure.getMessage());
         }
       }
       onProgress.accept(++closed, closing.size());
@@ -95,7 +98,9 @@ final class CleanShutdown {
         try {
           directory.markCleanShutdown();
         } catch (LogFailedException failure) {
-          LOG.warn("the next start will check the logs: {}", failure.getMessage());
+          LOG.warn(
+              "Failed to mark the shutdown as clean; the next startup recovers the logs: {}",
+              failure.getMessage());
         }
       }
     }

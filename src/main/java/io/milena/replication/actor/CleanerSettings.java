@@ -3,22 +3,23 @@ package io.milena.replication.actor;
 import java.time.Duration;
 
 /**
- * How logs are compacted on a node, under Kafka's names.
+ * The log cleaner settings of a node, which have the same names as in Kafka.
  *
  * @param enabled {@code log.cleaner.enable}
- * @param threads {@code log.cleaner.threads}, each of which compacts one log at a time
- * @param backoff {@code log.cleaner.backoff.ms}: pause between two looks for something to compact
- * @param dedupeBufferBytes {@code log.cleaner.dedupe.buffer.size}: memory for keys, of all threads
- *     together; taken as it is needed
- * @param bytesPerSecond {@code log.cleaner.io.max.bytes.per.second}, read and written, of all
- *     threads together
+ * @param threads {@code log.cleaner.threads}; each thread compacts one log at a time
+ * @param backoff {@code log.cleaner.backoff.ms}, the pause when there is no log to compact
+ * @param dedupeBufferBytes {@code log.cleaner.dedupe.buffer.size}, the total offset map memory of
+ *     all threads, which is allocated on demand
+ * @param bytesPerSecond {@code log.cleaner.io.max.bytes.per.second}, the limit on the combined
+ *     reads and writes of all threads
  */
 public record CleanerSettings(
     boolean enabled, int threads, Duration backoff, long dedupeBufferBytes, double bytesPerSecond) {
 
   public CleanerSettings {
     if (threads < 1) {
-      throw new IllegalArgumentException("log.cleaner.threads is " + threads + ": at least 1");
+      throw new IllegalArgumentException(
+          "log.cleaner.threads is " + threads + ": it must be at least 1");
     }
     if (backoff.isNegative()) {
       throw new IllegalArgumentException("log.cleaner.backoff.ms is negative");
@@ -29,12 +30,12 @@ public record CleanerSettings(
     }
   }
 
-  /** A thread's share of the memory for keys. */
+  /** Returns one thread's share of the offset map memory. */
   long dedupeBufferBytesEach() {
     return dedupeBufferBytes / threads;
   }
 
-  /** A thread's share of what may be read and written in a second. */
+  /** Returns one thread's share of the I/O rate limit. */
   double bytesPerSecondEach() {
     return bytesPerSecond / threads;
   }

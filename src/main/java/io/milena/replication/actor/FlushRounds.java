@@ -35,7 +35,9 @@ public final class FlushRounds {
   private int running;
 
   /**
-   * @param threads runs the flushes
+   * Creates a scheduler.
+   *
+   * @param threads the executor that runs the flushes
    */
   public FlushRounds(Executor threads, Clock clock) {
     this.threads = threads;

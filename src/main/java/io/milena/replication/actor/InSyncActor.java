@@ -39,25 +39,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the in-sync replicas of every set that this node leads; {@link InSyncKeeper} has the rules.
- * Images must reach it before the replicas act on them, so that it knows of what they report.
+ * The actor that manages the ISR of every replica set that this node leads, using the logic in
+ * {@link InSyncKeeper}. It must receive each metadata image before the replicas act on it, so that
+ * it knows the sets to which their reports refer.
  */
 final class InSyncActor extends AbstractOnMessageBehavior<InSyncActor.Command> {
 
   private static final Logger LOG = LoggerFactory.getLogger(InSyncActor.class);
 
-  /** Before a proposal is made again; the image that makes it needless comes sooner. */
+  /** The delay before a proposal is repeated. The image with its result normally arrives sooner. */
   private static final Duration PAUSE = Duration.ofMillis(500);
 
   /**
-   * How long a node is in service before acknowledgements wait for it, where enough others are in
-   * sync: a process that has just started still interprets its code, and clients would feel it.
+   * How long a node must be in service before it joins an ISR that already has enough members. A
+   * freshly started JVM is still interpreting its code, which would increase produce latency.
    */
   private static final Duration SETTLING = Duration.ofSeconds(3);
 
   sealed interface Command {}
 
-  /** A new image. */
+  /** A new metadata image. */
   record Image(MetadataDelta delta, MetadataImage image) implements Command {}
 
   /** See {@link InSyncReports#onCaughtUp}. */
@@ -72,18 +73,18 @@ final class InSyncActor extends AbstractOnMessageBehavior<InSyncActor.Command> {
   record Lagging(Reporter reporter, int leaderEpoch, int nodeId) implements Command {}
 
   /**
-   * What became of a proposal.
+   * The result of a proposal.
    *
-   * @param reply null when it is unknown
+   * @param reply the metadata quorum's response, or null if the outcome is unknown
    */
   record Answered(
       InSyncProposal proposal, MetadataReply.@Nullable Done reply, @Nullable Throwable failure)
       implements Command {}
 
-  /** Time to find out who lags. */
+  /** A timer message that triggers the check for lagging followers. */
   record Review() implements Command {}
 
-  /** Time for what the keeper waits for. */
+  /** A timer message that triggers {@link InSyncKeeper#onTime}. */
   record Wake() implements Command {}
 
   private final int nodeId;
@@ -118,8 +119,8 @@ final class InSyncActor extends AbstractOnMessageBehavior<InSyncActor.Command> {
     this.clock = clock;
     this.timers = timers;
     this.keeper = new InSyncKeeper(new Effects(), PAUSE.toNanos(), proposals.lagMax().toNanos());
-    // As Kafka does: between one and one and a half times the limit until a replica is out. Not
-    // dividedBy, which has BigDecimal compute its tables at each start.
+    // As in Kafka, a replica is removed after 1 to 1.5 times the maximum lag. Duration.dividedBy is
+    // avoided because it initializes BigDecimal, which slows down startup.
     timers.startTimerWithFixedDelay(
         new Review(), Duration.ofNanos(proposals.lagMax().toNanos() / 2));
   }
@@ -204,8 +205,9 @@ final class InSyncActor extends AbstractOnMessageBehavior<InSyncActor.Command> {
   }
 
   /**
-   * Whether some replica catches up, or has just ceased to. Else its node is down, perhaps for
-   * long, and each topic that comes or goes meanwhile would have all partitions looked at.
+   * Returns whether a replica of the set may be catching up, or has just stopped doing so.
+   * Otherwise its node is down, possibly for a long time, and scanning all partitions for every
+   * topic change in the meantime would be wasteful.
    */
   private static boolean mayMatter(MetadataDelta delta, MetadataImage image, ReplicaSetImage set) {
     return !delta.nodes().isEmpty()
@@ -213,7 +215,7 @@ final class InSyncActor extends AbstractOnMessageBehavior<InSyncActor.Command> {
         || !set.isr().containsAll(liveEpochs(image, set).keySet());
   }
 
-  /** Until when nodes that have not been in service for long are given time. */
+  /** Returns, for each recently started node, the time before which it may not join an ISR. */
   private Map<Integer, Long> settling(MetadataImage image, long nowNanos) {
     Map<Integer, Long> settling = new HashMap<>();
     for (NodeImage node : image.nodes().values()) {
@@ -256,15 +258,15 @@ final class InSyncActor extends AbstractOnMessageBehavior<InSyncActor.Command> {
     MetadataReply.Done reply = answered.reply();
     if (reply == null) {
       LOG.debug(
-          "set {}: whether {} are in sync now is not known, the metadata group is asked again: {}",
+          "Replica set {}: the outcome of the ISR change to {} is unknown, retrying: {}",
           proposal.setId(),
           proposal.isr(),
           String.valueOf(answered.failure()));
     } else if (reply.error() == Errors.NONE) {
-      LOG.info("nodes {} are in sync now in replica set {}", proposal.isr(), proposal.setId());
+      LOG.info("ISR changed to {} for replica set {}", proposal.isr(), proposal.setId());
     } else {
       LOG.debug(
-          "set {}: the metadata group refused that {} are in sync: {}",
+          "Replica set {}: the metadata quorum rejected the ISR change to {}: {}",
           proposal.setId(),
           proposal.isr(),
           reply.message());
@@ -293,7 +295,7 @@ final class InSyncActor extends AbstractOnMessageBehavior<InSyncActor.Command> {
       tell(partition, new ReplicaCommand.Withdraw(leaderEpoch, node));
     }
 
-    /** One that is gone takes nothing into account; an image is on its way that says so. */
+    /** Drops the command if the replica no longer exists, which an upcoming image will show. */
     private void tell(TopicIdPartition partition, ReplicaCommand command) {
       ReplicaHandle handle = replicas.find(partition.topicPartition());
       if (handle != null && handle.topicId().equals(partition.topicId())) {
@@ -324,7 +326,7 @@ final class InSyncActor extends AbstractOnMessageBehavior<InSyncActor.Command> {
     }
   }
 
-  /** What one replica says of its followers, on its way to the keeper. */
+  /** Forwards one replica's reports about its followers to the actor. */
   static final class Reporter implements InSyncReports {
     private final ReplicaHandle handle;
     private final ActorRef<Command> keeper;

@@ -5,11 +5,11 @@ import java.time.Duration;
 import java.util.function.LongSupplier;
 
 /**
- * What the replicas of a node need to keep the in-sync replicas of the sets that it leads.
+ * The dependencies that a node needs to change the ISRs of the replica sets that it leads.
  *
- * @param metadata decides proposals
- * @param nodeEpoch of this node's registration
- * @param lagMax {@code replica.lag.time.max.ms}: a replica that has not had all that the leader has
- *     for longer is not in sync any more
+ * @param metadata the service to which proposals are submitted
+ * @param nodeEpoch supplies the epoch of this node's registration
+ * @param lagMax {@code replica.lag.time.max.ms}; a replica that has not caught up with the leader
+ *     for longer is removed from the ISR
  */
 public record InSyncProposals(MetadataService metadata, LongSupplier nodeEpoch, Duration lagMax) {}

@@ -38,16 +38,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The replicas of this node, kept as the metadata image says: one is there as soon as an image
- * assigns a partition to this node, its log is opened by a few opener threads, and its actor takes
- * over from there. Images arrive one at a time; look-ups come from any thread.
+ * Manages the replicas of this node according to the metadata image. A replica exists as soon as an
+ * image assigns its partition to this node. A small thread pool then opens its log, and the
+ * replica's actor takes over. Images are applied one at a time, and lookups are thread-safe.
  */
 public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
 
   private static final Logger LOG = LoggerFactory.getLogger(LocalReplicas.class);
 
   /**
-   * How often the common chores are done.
+   * The intervals of the periodic maintenance tasks.
    *
    * @param maintain {@code log.retention.check.interval.ms}
    * @param highWatermarkCheckpoint {@code replica.high.watermark.checkpoint.interval.ms}
@@ -56,16 +56,16 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
   public record Intervals(
       Duration maintain, Duration highWatermarkCheckpoint, Duration recoveryPointCheckpoint) {}
 
-  /** The effective configuration of a topic's replicas. */
+  /** Resolves the effective configuration of a topic's replicas. */
   @FunctionalInterface
   public interface Configs {
-    /** What the image and the node's own settings come to. */
+    /** Combines the configuration in the image with the node's own settings. */
     ReplicaConfig of(MetadataImage image, String topic);
   }
 
-  /** Spawns the parent of the replica actors, and the keeper of the in-sync replicas. */
+  /** Spawns the parent of the replica actors and the actor that manages the ISRs. */
   public interface Spawner {
-    /** Spawns it under this name. */
+    /** Spawns an actor with the given name. */
     <T> ActorRef<T> spawn(Behavior<T> behavior, String name);
   }
 
@@ -89,19 +89,22 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
   private @Nullable ActorRef<InSyncActor.Command> inSync;
 
   /**
-   * Whether an image has shown this life of the node. Those before that are of the past: a node
-   * that starts goes through them once more, and has nothing to do for topics that came and went.
-   * Image thread.
+   * Whether an image has contained the registration of this incarnation of the node. Earlier images
+   * are history that is replayed at startup, and are ignored so that no work is done for topics
+   * that were deleted since. Confined to the image thread.
    */
   private boolean isCurrent;
 
   /**
-   * @param incarnation this life of the node: what an image grants to another one is not for it
-   * @param directories where the partitions' directories are; checkpoints are kept there too
+   * Creates the replica manager.
+   *
+   * @param incarnation the ID of this incarnation of the node; roles that an image grants to
+   *     another incarnation are ignored
+   * @param directories the log directories, which also hold the checkpoints
    * @param moveBytesPerSecond {@code replica.alter.log.dirs.io.max.bytes.per.second}
-   * @param openers opens (and recovers) logs, as many at a time as it has threads
-   * @param io runs flushes that nobody waits for, checkpoints and the removal of files
-   * @param flusher runs the flushes of fsync mode, see {@link FlushRounds}
+   * @param openers opens and recovers logs, one per thread
+   * @param io runs background flushes, checkpoints and file deletions
+   * @param flusher runs the flushes of fsync mode; see {@link FlushRounds}
    */
   public LocalReplicas(
       int nodeId,
@@ -139,9 +142,9 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
   }
 
   /**
-   * Starts the parent of the replica actors. Call it once, before the first image arrives.
+   * Starts the actors. Must be called once, before the first image arrives.
    *
-   * @param spawner spawns their parent
+   * @param spawner spawns the top-level actors
    */
   public void start(Spawner spawner, InSyncProposals proposals) {
     ActorRef<InSyncActor.Command> keeper =
@@ -174,12 +177,12 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
     return chores;
   }
 
-  /** Compacts by other settings from now on. */
+  /** Applies new log cleaner settings. */
   public void reconfigureCleaner(CleanerSettings settings) {
     cleaner.reconfigure(settings);
   }
 
-  /** Copies logs between directories no faster from now on. */
+  /** Sets the rate limit for moving logs between directories. */
   public void moveBytesPerSecond(long newest) {
     moves.bytesPerSecond(newest);
   }
@@ -194,7 +197,9 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
     return assigned.all();
   }
 
-  /** New replicas are there, if not open yet, before the image sends anybody to them. */
+  /**
+   * Creates new replicas, without waiting for their logs, before the image directs clients to them.
+   */
   @Override
   public void prepare(MetadataDelta delta, MetadataImage image) {
     if (!isCurrent) {
@@ -209,7 +214,7 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
     }
   }
 
-  /** Whether logs of a deleted topic of this name are still to go. */
+  /** Returns whether replicas of a deleted topic with the same name have yet to be removed. */
   private boolean hasNamesake(TopicImage topic) {
     return topic.partitions().stream()
         .map(partition -> assigned.find(new TopicPartition(topic.name(), partition.partition())))
@@ -217,8 +222,8 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
   }
 
   /**
-   * Acts on the difference between what is here and the image; the first that counts is the one in
-   * which this life of the node is registered.
+   * Reconciles the local replicas with an image. Images are ignored until one contains the
+   * registration of this incarnation of the node.
    */
   @Override
   public void onImage(MetadataDelta delta, MetadataImage image) {
@@ -239,7 +244,7 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
     }
     strays.onImage(image);
     roles.reconfigure(delta, image);
-    // First what is gone: a topic of the same name may have come in its place.
+    // Remove deleted topics first, because a topic may have been recreated with the same name.
     for (Uuid topicId : delta.topics()) {
       if (image.topic(topicId) == null) {
         removal.remove(assigned.ofTopic(topicId));
@@ -263,7 +268,9 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
     }
   }
 
-  /** Partitions of a reassignment are in another set now, which may leave this node out. */
+  /**
+   * Handles partitions that a reassignment moved to another set, which may not include this node.
+   */
   private void followMoves(TopicImage topic, MetadataImage image) {
     List<ReplicaHandle> gone = new ArrayList<>();
     for (ReplicaHandle handle : assigned.ofTopic(topic.id())) {
@@ -282,16 +289,18 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
     leave(gone, image);
   }
 
-  /** This node is no replica of these any more: their logs go. */
+  /** Removes replicas that are no longer assigned to this node, and deletes their logs. */
   private void leave(List<ReplicaHandle> handles, MetadataImage image) {
     for (ReplicaHandle handle : handles) {
       TopicImage topic = image.topic(handle.topicId());
       if (topic != null) {
-        // Who waits for an acknowledgement must look for the new leader, not give the topic up.
+        // Step down first, so that waiting producers find the new leader instead of seeing a
+        // deleted topic.
         PartitionImage partition = topic.partitions().get(handle.partition().partition());
         handle.tell(new ReplicaCommand.StepDown(image.replicaSetOf(partition).leaderEpoch()));
       }
-      LOG.info("{} is no longer on this node: its log is removed", handle.partition());
+      LOG.info(
+          "Deleting the log of {}, which is no longer assigned to this node", handle.partition());
     }
     removal.remove(handles);
   }
@@ -330,7 +339,9 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
     return handle;
   }
 
-  /** The node is cut off from the others, which may lead what it led: nobody must wait for them. */
+  /**
+   * Fails the pending acks=all appends because this node is isolated and may have lost leadership.
+   */
   public void onCutOff() {
     for (ReplicaHandle handle : assigned.all()) {
       if (handle.view().role() == ReplicaRole.LEADER) {
@@ -339,7 +350,7 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
     }
   }
 
-  /** Path of the log directory that holds the log of a partition, or null. Any thread. */
+  /** Returns the path of the log directory that holds a partition's log, or null. Thread-safe. */
   public @Nullable String directoryOf(TopicPartition partition) {
     ReplicaHandle handle = assigned.find(partition);
     LogDirectory directory = handle == null ? null : handle.directory();
@@ -347,16 +358,16 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
   }
 
   /**
-   * A log that is being moved.
+   * A log that is being moved between directories.
    *
-   * @param directory path of the log directory it goes to
-   * @param copiedBytes so far
-   * @param offsetLag offsets that the copy is behind the log
+   * @param directory the path of the destination log directory
+   * @param copiedBytes the bytes copied so far
+   * @param offsetLag the number of offsets by which the copy lags behind the log
    */
   public record Arriving(
       TopicPartition partition, String directory, long copiedBytes, long offsetLag) {}
 
-  /** The logs that are being moved. Any thread. */
+  /** Returns the logs that are being moved. This method is thread-safe. */
   public List<Arriving> arriving() {
     return moves.moving().stream()
         .map(move ->
@@ -369,11 +380,12 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
   }
 
   /**
-   * Has the log of a partition moved to another directory of the node (KIP-113); without a replica
-   * here, a later one goes there. To where it is already: a move elsewhere is given up.
+   * Starts moving a partition's log to another directory of this node (KIP-113). If the node has no
+   * replica of the partition, the directory is remembered for a future one. Specifying the log's
+   * current directory cancels a move in progress.
    *
-   * @param path of the directory, as {@link LogDirectories#paths} says it
-   * @return NONE when that was begun
+   * @param path the destination, which must be one of {@link LogDirectories#paths}
+   * @return NONE if the move was started, otherwise the error
    */
   public Errors move(TopicPartition partition, String path) {
     if (directories.paths().stream().noneMatch(known -> known.toString().equals(path))) {
@@ -411,7 +423,10 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
     return opener.unallocatedProducerIds();
   }
 
-  /** From now on logs change: a crash after this makes the next start check them. */
+  /**
+   * Marks the log directories as in use and starts background work. A crash after this point
+   * requires recovery at the next startup.
+   */
   public void begin() {
     opener.summarize();
     directories.begin();
@@ -421,16 +436,17 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
   }
 
   /**
-   * The node is registered: tells the metadata group which replicas are offline here, now and
-   * whenever one fails.
+   * Starts reporting offline replicas to the metadata quorum, both current and future ones. The
+   * node must be registered.
    *
-   * @return completes once it knows of all there are now, or this life of the node is over
+   * @return a stage that completes once all currently offline replicas are reported, or this
+   *     incarnation's epoch has become stale
    */
   public CompletionStage<Void> reportOffline() {
     return failures.beginReports();
   }
 
-  /** How many replicas there are, and how many of them have been opened or have failed to. */
+  /** Returns the progress of opening the logs. */
   public Progress openingProgress() {
     int opened = 0;
     int all = 0;
@@ -444,12 +460,14 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
   }
 
   /**
-   * @param opened logs that are open, or have failed to open
-   * @param all logs there are
+   * The progress of opening the logs.
+   *
+   * @param opened the number of logs that are open or have failed to open
+   * @param all the total number of logs
    */
   public record Progress(int opened, int all) {}
 
-  /** Completes when every replica there is now has been opened, or has failed to. */
+  /** Returns a stage that completes when every current replica has opened or failed to open. */
   public CompletionStage<Void> allOpened() {
     return CompletableFuture.allOf(
         assigned.all().stream()
@@ -457,10 +475,7 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
             .toArray(CompletableFuture[]::new));
   }
 
-  /**
-   * The node does not come up: stops what runs beside the actors, and leaves the logs as a crash
-   * would.
-   */
+  /** Stops the background work after a failed startup, and leaves the logs as a crash would. */
   public void abandon() {
     stopBackgroundWork();
   }
@@ -473,9 +488,9 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
   }
 
   /**
-   * Closes every log cleanly; the next start will scan nothing. Blocks until it is done.
+   * Closes every log cleanly, so that the next startup needs no recovery. Blocks until done.
    *
-   * @param onProgress told how many are closed, of how many
+   * @param onProgress receives the number of closed logs and the total
    */
   public void close(BiConsumer<Integer, Integer> onProgress) {
     stopBackgroundWork();

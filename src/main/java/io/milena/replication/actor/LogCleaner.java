@@ -23,45 +23,44 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compacts the logs of a node whose topics ask for it, on threads of its own that mostly sleep. A
- * log is looked at and its segments are replaced on its replica's actor; reading and writing happen
- * here. Upstream: LogCleaner and LogCleanerManager.
+ * Compacts the logs of a node's compacted topics on dedicated threads. The replica's actor takes
+ * the snapshot of a log and swaps its segments, while the cleaner threads do the reading and
+ * writing. This corresponds to Kafka's LogCleaner and LogCleanerManager.
  *
- * <p>What costs nothing: logs that are not compacted, and compacted ones to which nothing was
- * appended since they were last found clean.
+ * <p>Logs that are not compacted, or have not grown since they were last found clean, are skipped.
  *
- * <p>A log whose compaction fails is set aside, with one line in the node's log, until its topic is
- * reconfigured or the node restarted; a full disk, or a log that changed meanwhile, is no failure:
- * it is tried again.
+ * <p>If compaction fails, the error is logged once and the log is treated as uncleanable until its
+ * topic is reconfigured or the node restarts. A full disk or a concurrent change of the log does
+ * not count as a failure, and compaction is retried.
  */
 final class LogCleaner {
 
   private static final Logger LOG = LoggerFactory.getLogger(LogCleaner.class);
 
   /**
-   * How long a log that was found clean, and has not grown since, is left alone. It can become due
-   * without growing only by a replica that catches up or a transaction that ends.
+   * How long to skip a log that was found clean and has not grown since. Such a log can only become
+   * due when a replica catches up or a transaction ends.
    */
   private static final long REST_NANOS = TimeUnit.MINUTES.toNanos(5);
 
-  /** How long stopping waits for a thread; a compaction notices within 0.1 s. */
+  /** How long shutdown waits for a thread. A compaction reacts within 0.1 s. */
   private static final long STOP_TIMEOUT_MS = 5_000;
 
   private final Supplier<Collection<ReplicaHandle>> replicas;
   private final Clock clock;
   private volatile CleanerSettings settings;
 
-  /** By number, from 0; guarded by this, as all that follows. */
+  /** The workers by zero-based number. Guarded by this, like the following fields. */
   private final Map<Integer, Worker> workers = new HashMap<>();
 
   private final IdentityHashMap<ReplicaHandle, State> states = new IdentityHashMap<>();
   private boolean started;
   private boolean stopped;
 
-  /** The last compaction found no space, which has been said. */
+  /** Whether the last compaction failed on a full disk, which has been logged. */
   private boolean withoutSpace;
 
-  /** What is known of one log. */
+  /** The cleaner's state for one log. */
   private static final class State {
     boolean claimed;
 
@@ -80,7 +79,9 @@ final class LogCleaner {
   private record Due(ReplicaHandle handle, ReplicaConfig config, CleanableLog log) {}
 
   /**
-   * @param replicas those of the node, as they are when it is called
+   * Creates a cleaner.
+   *
+   * @param replicas supplies the node's current replicas
    */
   LogCleaner(Supplier<Collection<ReplicaHandle>> replicas, CleanerSettings settings, Clock clock) {
     this.replicas = replicas;
@@ -95,8 +96,8 @@ final class LogCleaner {
   }
 
   /**
-   * Other settings from now on; {@code enabled} stays as it was. A thread that is too many ends
-   * once it has compacted what it is at.
+   * Applies new settings, except for {@code enabled}, which must not change. A surplus thread exits
+   * after its current compaction.
    */
   synchronized void reconfigure(CleanerSettings newest) {
     settings = newest;
@@ -125,7 +126,7 @@ final class LogCleaner {
     }
   }
 
-  /** Stops the threads; what they were compacting stays as it was. */
+  /** Stops the threads. Compactions in progress are abandoned. */
   void stop() {
     List<Worker> working;
     synchronized (this) {
@@ -150,7 +151,8 @@ final class LogCleaner {
         try {
           found = cleanNext(pace);
         } catch (RuntimeException defect) {
-          LOG.error("looking for logs to compact failed, a defect of Milena's:", defect);
+          LOG.error(
+              "Unexpected error while selecting a log to compact; this is a bug in Milena", defect);
         }
         if (!found) {
           pause();
@@ -178,7 +180,7 @@ final class LogCleaner {
     }
   }
 
-  /** Compacts the log that needs it most; false when none was compacted. */
+  /** Compacts the most urgent log. Returns false if no log was compacted. */
   private boolean cleanNext(ThrottledPace pace) throws InterruptedException {
     IdentityHashMap<CleanableLog, Due> due = new IdentityHashMap<>();
     for (ReplicaHandle handle : replicas.get()) {
@@ -232,7 +234,7 @@ final class LogCleaner {
     state(handle).claimed = false;
   }
 
-  /** How the log stands; null when it is not there any more. */
+  /** Takes a snapshot of a log for compaction. Returns null if the log is no longer available. */
   private @Nullable CleanableLog survey(ReplicaHandle handle, ReplicaConfig config)
       throws InterruptedException {
     long endOffset = handle.view().log().logEndOffset();
@@ -244,7 +246,7 @@ final class LogCleaner {
               CleanableLog.survey(
                   log, handle.view().lastStableOffset(), handle.view().highWatermark(), nowMs));
     } catch (IOException gone) {
-      // Deleted, or failed: the replica has said so itself.
+      // The log was deleted or has failed, which the replica reports itself.
       return null;
     }
     boolean dueByTime =
@@ -271,11 +273,11 @@ final class LogCleaner {
               .compact(
                   settings.dedupeBufferBytesEach(), pace, clock.wallClockMs(), handle::onActor);
       if (!result.completed()) {
-        LOG.debug("compaction of {} was stopped: its log changed", handle.partition());
+        LOG.debug("Compaction of {} was stopped because its log changed", handle.partition());
         return false;
       }
       LOG.debug(
-          "compacted {} up to offset {}: {} bytes became {}",
+          "Compacted {} up to offset {} from {} to {} bytes",
           handle.partition(),
           result.cleanedToOffset(),
           result.bytesRead(),
@@ -289,7 +291,7 @@ final class LogCleaner {
   }
 
   private void onFailure(Due due, Exception failure) throws InterruptedException {
-    LOG.debug("compaction of {} failed", due.handle().partition(), failure);
+    LOG.debug("Compaction of {} failed", due.handle().partition(), failure);
     if (failure instanceof IOException io && LogFailedException.isShortage(io)) {
       onNoSpace(due.handle());
       return;
@@ -307,8 +309,8 @@ final class LogCleaner {
       state(due.handle()).setAside = due.config();
     }
     LOG.error(
-        "{} cannot be compacted and is set aside until its topic is reconfigured or the node"
-            + " restarted; reading and writing go on: {}",
+        "Failed to compact {}. Compaction of this log is suspended until its topic is"
+            + " reconfigured or the node is restarted; reads and writes continue: {}",
         due.handle().partition(),
         String.valueOf(failure.getMessage()),
         failure instanceof RuntimeException ? failure : null);
@@ -317,11 +319,11 @@ final class LogCleaner {
   private synchronized void onNoSpace(ReplicaHandle handle) {
     if (!withoutSpace) {
       withoutSpace = true;
-      LOG.warn("{} cannot be compacted until there is space on the disk", handle.partition());
+      LOG.warn("Cannot compact {} until disk space is available", handle.partition());
     }
   }
 
-  /** Forgets the replicas that have left the node. */
+  /** Discards the state of replicas that have left the node. */
   private synchronized void onCompleted(ReplicaHandle handle) {
     withoutSpace = false;
     Set<ReplicaHandle> present = Collections.newSetFromMap(new IdentityHashMap<>());

@@ -23,15 +23,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The directories in which a node keeps its logs, {@code log.dirs}: which of them can be used,
- * which holds the log of a partition, and where a new one goes. One that fails is not used again
- * before the node is restarted (KIP-112); its replicas go offline, the others go on. Any thread.
+ * The log directories of a node ({@code log.dirs}). This class tracks which of them are usable,
+ * finds the log of a partition, and chooses the directory for a new log. A failed directory is not
+ * used again until the node restarts (KIP-112). Its replicas go offline, and the others are not
+ * affected. This class is thread-safe.
  */
 public final class LogDirectories {
 
   private static final Logger LOG = LoggerFactory.getLogger(LogDirectories.class);
 
-  /** Partitions without a replica here for which somebody has named a directory beforehand. */
+  /** The maximum number of directory preferences for partitions that have no replica here yet. */
   private static final int PREFERRED_MAX = 100_000;
 
   private final List<Path> paths;
@@ -66,33 +67,35 @@ public final class LogDirectories {
   }
 
   /**
-   * @param paths all there should be, in the order of the configuration
-   * @param opened those that could be taken into use
-   * @param anyGivenUp whether one is gone that had logs before, and is not expected to come back
+   * Creates the log directories of a node.
+   *
+   * @param paths all configured directories, in configuration order
+   * @param opened the directories that were opened successfully
+   * @param anyGivenUp whether a directory that had logs is gone and is not expected to return
    */
   public static LogDirectories of(List<Path> paths, List<LogDirectory> opened, boolean anyGivenUp) {
     return new LogDirectories(paths, opened, anyGivenUp);
   }
 
-  /** Only one, which can be used. */
+  /** Creates an instance with a single usable directory. */
   public static LogDirectories of(LogDirectory only) {
     return new LogDirectories(List.of(only.path()), List.of(only), false);
   }
 
   private static void report(Path path, Exception failure) {
     LOG.error(
-        "log directory {} cannot be used, its replicas are offline until the disk is repaired and"
-            + " the node restarted; other directories go on: {}",
+        "Log directory {} cannot be used. Its replicas are offline until the disk is repaired and"
+            + " the node is restarted; other directories are not affected: {}",
         path,
         failure.getMessage());
   }
 
-  /** All there should be. */
+  /** Returns the paths of all configured directories. */
   public List<Path> paths() {
     return paths;
   }
 
-  /** Those that can be used, in the order of the configuration. */
+  /** Returns the usable directories in configuration order. */
   public List<LogDirectory> usable() {
     return ordered.stream().filter(usable::containsKey).toList();
   }
@@ -120,12 +123,12 @@ public final class LogDirectories {
     return cordoned.contains(path.toAbsolutePath().normalize().toString());
   }
 
-  /** Completes once no directory can be used any more: the node is of no use then. */
+  /** Returns a stage that completes when all directories have failed and the node cannot serve. */
   public CompletionStage<Void> allFailed() {
     return allFailed.minimalCompletionStage();
   }
 
-  /** Whether the logs are still being opened: the node does not serve yet. */
+  /** Returns whether the node is still opening its logs and not serving yet. */
   boolean isStarting() {
     return starting;
   }
@@ -134,7 +137,7 @@ public final class LogDirectories {
     return usable.containsKey(directory);
   }
 
-  /** The one at a path, if it can be used. */
+  /** Returns the directory at a path, or null if there is none or it is not usable. */
   @Nullable LogDirectory at(String path) {
     return usable().stream()
         .filter(directory -> directory.path().toString().equals(path))
@@ -146,7 +149,10 @@ public final class LogDirectories {
     return usable.getOrDefault(directory, StartCheckpoints.NONE);
   }
 
-  /** The directory whose checkpoints know a partition, before anybody has looked for its log. */
+  /**
+   * Returns the directory whose startup checkpoints list a partition, without searching for the
+   * log.
+   */
   @Nullable LogDirectory noted(TopicPartition partition) {
     return usable().stream()
         .filter(directory -> checkpoints(directory).knows(partition))
@@ -154,16 +160,16 @@ public final class LogDirectories {
         .orElse(null);
   }
 
-  /** What the checkpoints say of a partition whose log has not been opened yet. */
+  /** Returns the checkpointed offsets of a partition whose log has not been opened yet. */
   ReplicaHandle.Offsets offsetsAtStart(TopicPartition partition) {
     LogDirectory noted = noted(partition);
     return (noted == null ? StartCheckpoints.NONE : checkpoints(noted)).offsets(partition);
   }
 
   /**
-   * The log of a partition is gone, as its topic was deleted or it moved to other nodes.
-   * Checkpoints go by name: what they say must not be taken for what a later log of the name has
-   * lost.
+   * Discards the startup checkpoints of a partition whose log was deleted or moved to other nodes.
+   * Checkpoints are keyed by name, so a later log with the same name would otherwise appear to have
+   * lost records.
    */
   void forget(TopicPartition partition) {
     usable.values().forEach(checkpoints -> checkpoints.forget(partition));
@@ -177,13 +183,13 @@ public final class LogDirectories {
     usable.values().forEach(checkpoints -> checkpoints.forgetIfOfAnotherTopic(partition, topicId));
   }
 
-  /** Removes the log of a partition, which nobody has open and which is of no use any more. */
+  /** Marks an obsolete log, which must not be open, for deletion. */
   void setAside(LogDirectory directory, TopicPartition partition) {
     directory.setAside(partition);
     forget(partition);
   }
 
-  /** Brings the names of all logs to disk, and of those that were set aside. */
+  /** Syncs all usable directories, which makes the creation and renaming of logs durable. */
   void forceNames() {
     for (LogDirectory directory : usable()) {
       try {
@@ -194,28 +200,28 @@ public final class LogDirectories {
     }
   }
 
-  /** Has somebody told of each directory that fails; on the thread that found out. */
+  /** Sets the listener for directory failures. It runs on the thread that detects the failure. */
   void onFailure(Consumer<LogDirectory> listener) {
     onFailure = listener;
   }
 
-  /** Whether every directory was closed cleanly when it was last used. */
+  /** Returns whether every directory was shut down cleanly when it was last used. */
   boolean cleanShutdown() {
     return usable.values().stream().allMatch(StartCheckpoints::cleanShutdown);
   }
 
   /**
-   * Whether a log may lack what was written but not on disk; true also for a directory that nobody
-   * has used before: it may stand where another one was lost.
+   * Returns whether a log may have lost unflushed writes. This is also true if a directory has
+   * never been used, because it may replace one that was lost.
    */
   public boolean mayHaveLostRecords() {
     return anyGivenUp || usable().stream().anyMatch(LogDirectory::mayHaveLostRecords);
   }
 
   /**
-   * The node serves from now on.
+   * Ends the startup phase and marks the directories as in use.
    *
-   * @throws LogFailedException when no directory can be used
+   * @throws LogFailedException if no directory is usable
    */
   void begin() {
     starting = false;
@@ -233,8 +239,8 @@ public final class LogDirectories {
   }
 
   /**
-   * The directory that has the log of a partition; null when none that can be used has. Of two that
-   * have one, the log that is ahead counts and the other is set aside.
+   * Returns the usable directory that holds a partition's log, or null if there is none. If two
+   * directories hold one, the more up-to-date log is used and the other is quarantined.
    */
   @Nullable LogDirectory find(TopicPartition partition, Uuid topicId) {
     LogDirectory found = null;
@@ -264,8 +270,8 @@ public final class LogDirectories {
     Path aside = dropped.quarantine(partition);
     dropped.force();
     LOG.warn(
-        "two directories have a log of {}: the one in {} is ahead and is used, the other is now {};"
-            + " delete it once you do not need it",
+        "Found two logs of {}. Using the more up-to-date one in {}; the other was moved to {}."
+            + " Delete it when you no longer need it",
         partition,
         kept.path(),
         aside);
@@ -273,11 +279,11 @@ public final class LogDirectories {
   }
 
   /**
-   * Decides where the log of a replica goes that is in none of the directories, and tells the
-   * replica: to the one named for it, else to that with the fewest, as in Kafka. Null when it may
-   * be in one that cannot be used: while the node starts, what it has been assigned before.
+   * Chooses the directory for a new log and assigns it to the replica. As in Kafka, this is the
+   * preferred directory if there is one, and otherwise the one with the fewest logs. Returns null
+   * during startup if a directory has failed, because the log may already exist there.
    *
-   * @param replicas of the node
+   * @param replicas all replicas of the node
    */
   synchronized @Nullable LogDirectory place(
       ReplicaHandle replica, Collection<ReplicaHandle> replicas) {
@@ -316,7 +322,7 @@ public final class LogDirectories {
         .orElse(null);
   }
 
-  /** The log of a partition that is not on this node yet shall go to a directory. */
+  /** Sets the preferred directory for a partition that has no replica on this node yet. */
   void prefer(TopicPartition partition, LogDirectory directory) {
     if (preferred.size() < PREFERRED_MAX) {
       preferred.put(partition, directory);
@@ -324,9 +330,9 @@ public final class LogDirectories {
   }
 
   /**
-   * Something in a directory has failed: makes sure that the directory can be used.
+   * Probes a directory after an I/O error, and marks it as failed if it is not writable.
    *
-   * @return whether it can be used
+   * @return whether the directory is usable
    */
   boolean check(LogDirectory directory) {
     if (!isUsable(directory)) {
@@ -351,7 +357,9 @@ public final class LogDirectories {
     }
   }
 
-  /** An offset of each partition that has its log in a directory, or is about to. */
+  /**
+   * Returns the selected offset of each partition whose log is in a directory or is moving there.
+   */
   static Map<TopicPartition, Long> offsetsIn(
       LogDirectory directory,
       Collection<ReplicaHandle> replicas,

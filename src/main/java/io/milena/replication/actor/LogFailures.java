@@ -12,9 +12,9 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What follows from a log that fails: the metadata group is told, so that others lead its
- * partition; its directory is looked at, and where that has failed none of its replicas serves any
- * more; and a replica that comes back is reported too. Any thread.
+ * Handles log failures. It reports a failed replica to the metadata quorum so that leadership moves
+ * elsewhere, and probes the replica's directory. If the directory has failed, all of its replicas
+ * go offline. A replica that recovers is reported too. This class is thread-safe.
  */
 final class LogFailures {
 
@@ -25,7 +25,9 @@ final class LogFailures {
   private volatile @Nullable LogReports reports;
 
   /**
-   * @param io looks at directories
+   * Creates a handler.
+   *
+   * @param io the executor that probes directories
    */
   LogFailures(
       AssignedReplicas replicas, LogDirectories directories, ReplicaRepairs repairs, Executor io) {
@@ -35,13 +37,13 @@ final class LogFailures {
     this.io = io;
   }
 
-  /** Reports by these from now on; before the first log is opened. */
+  /** Sets the reporters. Must be called before the first log is opened. */
   void reportBy(LogReports newReports) {
     reports = newReports;
   }
 
   /**
-   * The node is registered: what has been reported reaches the metadata group from now on.
+   * Starts sending the reports to the metadata quorum once the node is registered.
    *
    * @return see {@link LogReports#begin}
    */
@@ -58,10 +60,9 @@ final class LogFailures {
   }
 
   /**
-   * A replica is offline: others must lead its partition; and perhaps all of its directory has
-   * failed.
+   * Reports an offline replica so that leadership moves elsewhere, and probes its directory.
    *
-   * @param failure of its log; empty when that did not fail, or is in no directory
+   * @param failure the log's failure, or empty if the log did not fail or has no directory
    */
   void onOffline(ReplicaHandle handle, Optional<LogFailedException> failure) {
     repairs.onFailure(handle, failure);
@@ -76,7 +77,7 @@ final class LogFailures {
     }
   }
 
-  /** The log of a replica is open, perhaps once more after it had failed. */
+  /** Reports a replica as usable if its log was reopened after a failure. */
   void onOpened(ReplicaHandle handle) {
     LogReports toGroup = reports;
     if (repairs.end(handle) && toGroup != null) {
@@ -85,10 +86,10 @@ final class LogFailures {
   }
 
   /**
-   * Reports may overtake each other, one that is made again above all: where the metadata group has
-   * the wrong one last it is told once more, or the replica would never be in sync again.
+   * Repeats a report if the metadata disagrees with the replica's actual state. Reports, especially
+   * retried ones, can be reordered, and a stale one would keep the replica out of the ISR forever.
    *
-   * @param saidOffline what it says of a replica of this life of the node
+   * @param saidOffline whether the metadata lists the replica of this incarnation as offline
    */
   void compare(ReplicaHandle handle, boolean saidOffline) {
     LogReports toGroup = reports;
@@ -106,7 +107,7 @@ final class LogFailures {
     }
   }
 
-  /** A directory has failed: none of its replicas serves any more, whatever is still cached. */
+  /** Takes all replicas of a failed directory offline, even if their data is still cached. */
   void onDirectoryFailed(LogDirectory directory) {
     for (ReplicaHandle handle : replicas.all()) {
       if (directory.equals(handle.directory()) && handle.view().role() != ReplicaRole.OFFLINE) {

@@ -23,35 +23,35 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Moves logs between the directories of a node (AlterReplicaLogDirs, KIP-113), one after the other
- * on a thread of its own that ends with the last. Reading and writing the log go on meanwhile. A
- * move that fails is given up with one line in the node's log, and the log stays where it is.
- * Upstream: ReplicaAlterLogDirsThread.
+ * Moves logs between the directories of a node (AlterReplicaLogDirs, KIP-113). Moves run
+ * sequentially on a dedicated thread, which exits when none remain. A log stays readable and
+ * writable during its move. If a move fails, the error is logged and the log stays where it is.
+ * This corresponds to Kafka's ReplicaAlterLogDirsThread.
  */
 final class LogMoves {
 
   private static final Logger LOG = LoggerFactory.getLogger(LogMoves.class);
 
-  /** Attempts at a log that was truncated while it was read, or grows too fast to be caught. */
+  /** The maximum attempts to copy a log that is truncated or grows too fast during the copy. */
   private static final int ATTEMPTS_MAX = 100;
 
-  /** How long stopping waits for the thread; a copy notices within 0.1 s. */
+  /** How long shutdown waits for the thread. A copy reacts within 0.1 s. */
   private static final long STOP_TIMEOUT_MS = 5_000;
 
   private final ReplicaCheckpoints checkpoints;
   private final Clock clock;
   private final Executor io;
 
-  /** Guarded by this, as all that follows. */
+  /** Guarded by this, like the following fields. */
   private long bytesPerSecond;
 
-  /** In the order in which they were asked for. */
+  /** The moves in request order. */
   private final Map<TopicPartition, Move> moves = new LinkedHashMap<>();
 
   private @Nullable Thread thread;
   private boolean stopped;
 
-  /** A log on its way, or waiting for its turn. */
+  /** A running or queued move. */
   private static final class Move {
     final ReplicaHandle handle;
     final LogDirectory target;
@@ -67,17 +67,19 @@ final class LogMoves {
   }
 
   /**
-   * A log on its way.
+   * The progress of a move.
    *
-   * @param target where it goes
-   * @param copiedBytes so far
-   * @param offsetLag offsets that the copy is behind the log
+   * @param target the destination directory
+   * @param copiedBytes the bytes copied so far
+   * @param offsetLag the number of offsets by which the copy lags behind the log
    */
   record Moving(TopicPartition partition, LogDirectory target, long copiedBytes, long offsetLag) {}
 
   /**
+   * Creates a mover.
+   *
+   * @param io the executor that deletes the old files
    * @param bytesPerSecond {@code replica.alter.log.dirs.io.max.bytes.per.second}
-   * @param io deletes what has been left behind
    */
   LogMoves(ReplicaCheckpoints checkpoints, Clock clock, Executor io, long bytesPerSecond) {
     this.checkpoints = checkpoints;
@@ -86,13 +88,13 @@ final class LogMoves {
     this.bytesPerSecond = bytesPerSecond;
   }
 
-  /** Copies no faster from now on. */
+  /** Sets the rate limit for current and future moves. */
   synchronized void bytesPerSecond(long newest) {
     bytesPerSecond = newest;
     moves.values().forEach(move -> move.pace.bytesPerSecond((double) newest));
   }
 
-  /** Has a log moved; one that is on its way elsewhere goes there instead. Returns at once. */
+  /** Queues a move without blocking. It replaces a move of the same log to another directory. */
   synchronized void move(ReplicaHandle handle, LogDirectory target) {
     Move present = moves.get(handle.partition());
     if (present != null && present.handle == handle && present.target.equals(target)) {
@@ -110,7 +112,7 @@ final class LogMoves {
     }
   }
 
-  /** Moves that the last stop of the node has cut short begin anew. For a thread that may block. */
+  /** Restarts the moves that the last shutdown or crash interrupted. This method blocks on I/O. */
   void resume(LogDirectories directories, AssignedReplicas replicas) {
     for (LogDirectory directory : directories.usable()) {
       try {
@@ -122,7 +124,7 @@ final class LogMoves {
           }
         }
       } catch (LogFailedException failure) {
-        LOG.warn("a move of a log does not go on: {}", failure.getMessage());
+        LOG.warn("Failed to resume moving a log: {}", failure.getMessage());
         directories.check(directory);
       }
     }
@@ -132,7 +134,7 @@ final class LogMoves {
     return handle != null && handle.view().role() != ReplicaRole.OFFLINE;
   }
 
-  /** A log stays where it is. */
+  /** Cancels the move of a partition's log, if there is one. */
   synchronized void cancel(TopicPartition partition) {
     Move move = moves.remove(partition);
     if (move != null) {
@@ -141,7 +143,7 @@ final class LogMoves {
     }
   }
 
-  /** The logs on their way. */
+  /** Returns the progress of all running and queued moves. */
   synchronized Collection<Moving> moving() {
     List<Moving> all = new ArrayList<>();
     for (Move move : moves.values()) {
@@ -159,7 +161,10 @@ final class LogMoves {
     return all;
   }
 
-  /** Gives every move up; what has been copied is removed at the next start, which goes on. */
+  /**
+   * Stops all moves. The next startup deletes any remaining partial copies and restarts their
+   * moves.
+   */
   void stop() {
     Thread running;
     synchronized (this) {
@@ -184,7 +189,7 @@ final class LogMoves {
         Thread.currentThread().interrupt();
       } catch (IOException | RuntimeException failure) {
         LOG.error(
-            "{} stays in {}, moving it to {} failed: {}",
+            "Failed to move {} from {} to {}; the log stays where it is: {}",
             move.handle.partition(),
             pathOf(move.handle.directory()),
             move.target.path(),
@@ -201,7 +206,7 @@ final class LogMoves {
     }
   }
 
-  /** The next to run; null, and the end of the thread, when there is none. */
+  /** Returns the next move, or null if the thread should exit. */
   private synchronized @Nullable Move next() {
     if (stopped || moves.isEmpty()) {
       thread = null;
@@ -238,7 +243,7 @@ final class LogMoves {
   private boolean finish(Move move, LogMove running) throws IOException, InterruptedException {
     ReplicaHandle handle = move.handle;
     LogDirectory from = handle.directory();
-    // Before it has the name of a log: a crash would bring back what was deleted from its start.
+    // Write the checkpoints before the rename. Otherwise a crash could restore deleted records.
     handle.movingTo(move.target);
     if (!checkpoints.writeAll(move.target)) {
       throw new IOException("its checkpoints cannot be written");
@@ -256,7 +261,7 @@ final class LogMoves {
                   handle.directory(move.target);
                 });
       } catch (IOException | RuntimeException failure) {
-        // What failed is the copy: the log goes on.
+        // Only the copy has failed, so the log stays online.
         failed[0] = failure;
       }
     });
@@ -267,7 +272,7 @@ final class LogMoves {
       return false;
     }
     checkpoints.writeRecoveryPoints();
-    LOG.info("{} has moved from {} to {}", handle.partition(), pathOf(from), move.target.path());
+    LOG.info("Moved {} from {} to {}", handle.partition(), pathOf(from), move.target.path());
     remove(left[0]);
     return true;
   }
@@ -280,14 +285,18 @@ final class LogMoves {
     try {
       left.setAside();
     } catch (LogFailedException failure) {
-      LOG.warn("the next start removes it: {}", failure.getMessage());
+      LOG.warn(
+          "Failed to rename a moved log's old directory; the next startup removes it: {}",
+          failure.getMessage());
     }
     CompletableFuture.delayedExecutor(left.delayMs(), TimeUnit.MILLISECONDS, io)
         .execute(() -> {
           try {
             left.delete();
           } catch (LogFailedException failure) {
-            LOG.warn("the next start removes it: {}", failure.getMessage());
+            LOG.warn(
+                "Failed to delete a moved log's old directory; the next startup removes it: {}",
+                failure.getMessage());
           }
         });
   }

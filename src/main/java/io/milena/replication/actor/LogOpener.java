@@ -25,14 +25,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens the logs of replicas, recovering them where that is due, and has the replicas' actors take
- * over. Logs are opened by a few opener threads; what asks for it returns at once.
+ * Opens and, if necessary, recovers the logs of replicas, and hands them to the replicas' actors.
+ * The work runs on a small thread pool, so callers do not block.
  */
 final class LogOpener {
 
   private static final Logger LOG = LoggerFactory.getLogger(LogOpener.class);
 
-  /** How long after a log found no space to be opened it is tried again. */
+  /** The delay before retrying a log that could not be opened because the disk was full. */
   private static final long RETRY_MS = 1_000;
 
   private final AssignedReplicas replicas;
@@ -44,7 +44,7 @@ final class LogOpener {
   private final Clock clock;
   private final ExecutorService openers;
 
-  /** How many logs are in no log directory that can be used. */
+  /** The number of logs that are not in any usable log directory. */
   private final AtomicInteger nowhere = new AtomicInteger();
 
   private final Set<Long> unallocatedProducerIds = ConcurrentHashMap.newKeySet();
@@ -54,7 +54,9 @@ final class LogOpener {
   private @Nullable ActorRef<ReplicaSupervisor.Command> supervisor;
 
   /**
-   * @param openers open (and recover) logs, as many at a time as there are threads
+   * Creates an opener.
+   *
+   * @param openers opens and recovers logs, one per thread
    */
   LogOpener(
       AssignedReplicas replicas,
@@ -75,7 +77,9 @@ final class LogOpener {
     this.openers = openers;
   }
 
-  /** Has this one start the actors of what is opened; before the first log is opened. */
+  /**
+   * Sets the supervisor that starts the replica actors. Must be called before any log is opened.
+   */
   void startActorsBy(ActorRef<ReplicaSupervisor.Command> newSupervisor) {
     supervisor = newSupervisor;
   }
@@ -90,18 +94,18 @@ final class LogOpener {
     return unallocatedProducerIds;
   }
 
-  /** Has the log of a replica opened, or made where there is none. Image thread. */
+  /** Opens or creates a replica's log asynchronously. Must be called on the image thread. */
   void open(ReplicaHandle handle, ReplicaConfig config) {
     CompletionStage<Void> removed = removal.underWay(handle.partition());
     if (removed == null) {
       openers.execute(() -> openNow(handle, config));
     } else {
-      // A topic of the same name is being deleted: its directory must be gone first.
+      // A topic with the same name is being deleted, and its directory must be removed first.
       var _ = removed.whenCompleteAsync((_, _) -> openNow(handle, config), openers);
     }
   }
 
-  /** Opener thread, as all that follows down to {@link #openLater}. */
+  /** Runs on an opener thread, like the following methods through {@link #openLater}. */
   private void openNow(ReplicaHandle handle, ReplicaConfig config) {
     try {
       TopicPartition partition = handle.partition();
@@ -109,10 +113,10 @@ final class LogOpener {
       Optional<Uuid> found = directory == null ? Optional.empty() : directory.topicId(partition);
       boolean ofAnother = found.isPresent() && !found.get().equals(handle.topicId());
       if (!replicas.has(handle)) {
-        handle.fail(); // Deleted while it waited: whoever removes it sees to its files.
+        handle.fail(); // The replica was deleted while queued. The removal deletes its files.
         return;
       }
-      // Checkpoints go by name: those of a deleted namesake say nothing of this log.
+      // Checkpoints are keyed by name, so those of a deleted topic with this name must be ignored.
       boolean ownDirectory =
           !ofAnother
               && directory != null
@@ -124,7 +128,8 @@ final class LogOpener {
         directory = directories.place(handle, replicas.all());
       }
       if (directory == null) {
-        LOG.debug("{} stays offline: its log is in no log directory that can be used", partition);
+        LOG.debug(
+            "Replica {} stays offline: its log is not in any usable log directory", partition);
         nowhere.incrementAndGet();
         handle.fail();
         failures.onOffline(handle, Optional.empty());
@@ -138,9 +143,11 @@ final class LogOpener {
   }
 
   /**
-   * @param ownDirectory whether the directory has a log of this very partition, of which its
-   *     checkpoints speak
-   * @param isNamed whether the directory says already whose log it is
+   * Opens a log in the given directory.
+   *
+   * @param ownDirectory whether the directory already has this partition's log, so that its
+   *     checkpoints apply
+   * @param isNamed whether the log's topic ID is already stored
    */
   private void openIn(
       LogDirectory directory,
@@ -178,9 +185,7 @@ final class LogOpener {
     failures.onOpened(handle);
   }
 
-  /**
-   * @throws LogFailedException as {@link ReplicaRepairs#settle} does; the log is closed then
-   */
+  /** Calls {@link ReplicaRepairs#settle}, and closes the log if that throws. */
   private void settle(ReplicaHandle handle, PartitionLog.Opened opened) {
     try {
       repairs.settle(handle, opened);
@@ -210,7 +215,7 @@ final class LogOpener {
       return;
     }
     LOG.error(
-        "{} cannot be opened and {}, the rest of the node goes on: {}",
+        "Failed to open the log of {}, which {}; other partitions are not affected: {}",
         handle.partition(),
         handle.isRepairable(failure) ? "is copied from another replica" : "stays offline",
         failure.getMessage(),
@@ -219,11 +224,11 @@ final class LogOpener {
     failures.onOffline(handle, ofLog);
   }
 
-  /** There is no space for a log: it is offline until there is. */
+  /** Keeps the replica offline and retries until disk space is available. */
   private void openLater(ReplicaHandle handle, ReplicaConfig config, LogFailedException failure) {
     if (handle.view().role() != ReplicaRole.OFFLINE) {
       LOG.error(
-          "{} cannot be opened yet and stays offline until it can: {}",
+          "The log of {} cannot be opened yet and stays offline until a retry succeeds: {}",
           handle.partition(),
           failure.getMessage());
       handle.failForNow();
@@ -233,7 +238,7 @@ final class LogOpener {
         .execute(() -> openNow(handle, newest == null ? config : newest));
   }
 
-  /** Says what opening the logs has come to so far, where that is worth a line. Any thread. */
+  /** Logs a summary of the recovery so far, if there is anything to report. Thread-safe. */
   void summarize() {
     if (!recovery.untouched()) {
       LOG.info("{}", recovery.sentence(directories.cleanShutdown()));
@@ -247,7 +252,7 @@ final class LogOpener {
     }
     if (nowhere.get() > 0) {
       LOG.error(
-          "{} replicas stay offline: their logs are in no log directory that can be used",
+          "{} replicas stay offline: their logs are not in any usable log directory",
           nowhere.get());
     }
   }

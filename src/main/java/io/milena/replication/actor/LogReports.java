@@ -7,11 +7,11 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 
 /**
- * What a node tells the metadata group of its logs.
+ * The reports that a node sends to the metadata quorum about its logs.
  *
- * @param offline replicas that cannot use theirs
- * @param damaged the same where records are lost
- * @param usable replicas of either kind that can again
+ * @param offline reports replicas whose logs are unusable
+ * @param damaged reports replicas whose logs are unusable and have lost records
+ * @param usable reports replicas of either kind that have recovered
  */
 record LogReports(OfflineReports offline, OfflineReports damaged, OfflineReports usable) {
 
@@ -25,7 +25,9 @@ record LogReports(OfflineReports offline, OfflineReports damaged, OfflineReports
             (epoch, partitions) -> new ReportUsable(nodeId, epoch, partitions), group, io));
   }
 
-  /** See {@link OfflineReports#begin}; what can be used again need not be waited for. */
+  /**
+   * See {@link OfflineReports#begin}. The result does not wait for reports of recovered replicas.
+   */
   CompletionStage<Void> begin() {
     var _ = usable.begin();
     return CompletableFuture.allOf(

@@ -21,18 +21,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells the metadata group which replicas of this node cannot use their logs, so that others lead
- * them, or can again once they have been repaired. One report is under way at a time; what fails
- * meanwhile goes with the next. Any thread.
+ * Reports to the metadata quorum which replicas of this node are offline, so that leadership moves
+ * elsewhere, or which are usable again after a repair. One request is in flight at a time, and
+ * replicas that are added meanwhile are batched into the next. This class is thread-safe.
  */
 final class OfflineReports {
 
   private static final Logger LOG = LoggerFactory.getLogger(OfflineReports.class);
 
-  /** Before a report that the metadata group did not take is made again. */
+  /** The delay before a failed report is retried. */
   private static final long RETRY_MS = 500;
 
-  /** What is reported of some partitions. */
+  /** Creates the metadata command that reports a list of partitions. */
   @FunctionalInterface
   interface Report {
     MetadataCommand<MetadataReply.Done> of(long nodeEpoch, List<TopicPartitions> partitions);
@@ -42,7 +42,10 @@ final class OfflineReports {
   private final InSyncProposals group;
   private final Executor io;
 
-  /** Not reported yet; at most the replicas of the node. Guarded by this, as all that follows. */
+  /**
+   * The unreported replicas, bounded by those of the node. Guarded by this, like the following
+   * fields.
+   */
   private final Set<ReplicaHandle> waiting = new LinkedHashSet<>();
 
   private CompletableFuture<Void> allReported = CompletableFuture.completedFuture(null);
@@ -51,7 +54,9 @@ final class OfflineReports {
   private boolean stopped;
 
   /**
-   * @param io makes the next attempt
+   * Creates a reporter.
+   *
+   * @param io the executor for responses and retries
    */
   OfflineReports(Report report, InSyncProposals group, Executor io) {
     this.report = report;
@@ -59,7 +64,7 @@ final class OfflineReports {
     this.io = io;
   }
 
-  /** There is something to report of a replica. */
+  /** Queues a replica for the next report. */
   synchronized void add(ReplicaHandle replica) {
     if (waiting.add(replica) && allReported.isDone()) {
       allReported = new CompletableFuture<>();
@@ -68,9 +73,9 @@ final class OfflineReports {
   }
 
   /**
-   * The node is registered: what it says is heard from now on.
+   * Starts sending reports. The node must be registered.
    *
-   * @return completes once nothing waits to be reported, or nobody listens any more
+   * @return a stage that completes once all replicas are reported, or the node's epoch is stale
    */
   synchronized CompletionStage<Void> begin() {
     registered = true;
@@ -122,14 +127,14 @@ final class OfflineReports {
       return;
     }
     if (reply != null && reply.error() == Errors.STALE_BROKER_EPOCH) {
-      // The next life of the node looks at its logs itself; who waits is refused the next step too.
+      // The node's next incarnation checks its logs itself. A waiting caller's next request fails
+      // too.
       stopped = true;
       allReported.complete(null);
       return;
     }
     LOG.info(
-        "the metadata group was not told yet which replicas are offline here, or not any more ({}):"
-            + " {}",
+        "Failed to report the state of {} replica(s) to the metadata quorum, retrying: {}",
         reported.size(),
         reply == null ? String.valueOf(failure) : reply.message());
     CompletableFuture.delayedExecutor(RETRY_MS, TimeUnit.MILLISECONDS, io).execute(this::next);

@@ -2,10 +2,7 @@ package io.milena.replication.actor;
 
 import io.milena.log.recovery.RecoveryReport;
 
-/**
- * What opening all the logs of a node came to: one line for people, however many logs there are.
- * Any thread.
- */
+/** Aggregates the recovery of all logs of a node into one log line. This class is thread-safe. */
 final class RecoverySummary {
 
   private int logs;
@@ -24,26 +21,26 @@ final class RecoverySummary {
     rebuiltIndexes += report.rebuiltIndexes();
   }
 
-  /** True when nothing had to be checked: the node was stopped cleanly, or is new. */
+  /** Returns whether no recovery was needed, because the node is new or was shut down cleanly. */
   synchronized boolean untouched() {
     return checkedBytes == 0 && cutBytes == 0;
   }
 
   /**
-   * What was done.
+   * Returns the summary.
    *
-   * @param cleanShutdown whether the last run closed every log; then only what somebody removed or
-   *     damaged since can have needed work
+   * @param cleanShutdown whether the last run closed every log, in which case only files that were
+   *     deleted or corrupted since then needed recovery
    */
   synchronized String sentence(boolean cleanShutdown) {
     String read = "%d bytes in %d of %d logs".formatted(checkedBytes, checkedLogs, logs);
     String cut =
         cutBytes == 0
-            ? "nothing was torn"
-            : "cut " + cutBytes + " bytes that were written only in part";
+            ? "no truncation was needed"
+            : "truncated " + cutBytes + " bytes of incomplete writes";
     return cleanShutdown
-        ? "rebuilt indexes that were missing or damaged (%d), by reading %s; %s"
+        ? "Rebuilt missing or corrupt indexes (%d) by reading %s; %s"
             .formatted(rebuiltIndexes, read, cut)
-        : "the last run did not stop cleanly: checked " + read + "; " + cut;
+        : "The last run did not stop cleanly: checked " + read + "; " + cut;
   }
 }

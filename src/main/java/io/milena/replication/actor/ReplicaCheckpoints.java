@@ -23,15 +23,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes the offset checkpoints of a node. A checkpoint that cannot be written (a full disk) is
- * reported once and written again when it is next due: a crash before that only makes the next
- * start check more.
+ * Writes the offset checkpoints of a node. If a checkpoint cannot be written, for example on a full
+ * disk, this is logged once and retried when the checkpoint is next due. A crash in the meantime
+ * only makes the next recovery scan more data.
  */
 final class ReplicaCheckpoints {
 
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaCheckpoints.class);
 
-  /** Of the time, for checkpoints that nobody waits for: they are of all partitions together. */
+  /**
+   * The fraction of time to spend on background checkpoints, each of which covers all partitions.
+   */
   private static final double SHARE = 0.1;
 
   private static final long PAUSE_MAX_MS = 10_000;
@@ -56,7 +58,7 @@ final class ReplicaCheckpoints {
     this.io = io;
   }
 
-  /** Writes {@code replication-offset-checkpoint} everywhere; false when that failed. */
+  /** Writes {@code replication-offset-checkpoint} in every directory. Returns false on failure. */
   synchronized boolean writeHighWatermarks() {
     return everywhere(this::writeHighWatermarks);
   }
@@ -66,8 +68,8 @@ final class ReplicaCheckpoints {
   }
 
   /**
-   * Writes {@code recovery-point-offset-checkpoint} and {@code log-start-offset-checkpoint}
-   * everywhere; false when that failed.
+   * Writes {@code recovery-point-offset-checkpoint} and {@code log-start-offset-checkpoint} in
+   * every directory. Returns false on failure.
    */
   synchronized boolean writeRecoveryPoints() {
     long begun = clock.monotonicNanos();
@@ -76,7 +78,7 @@ final class ReplicaCheckpoints {
     return written;
   }
 
-  /** How long checkpoints can wait for others that will be due, so that few writes do for many. */
+  /** Returns how long to delay a checkpoint, so that one write serves several requests. */
   long pauseMs() {
     return Math.min(PAUSE_MAX_MS, (long) (lastNanos / 1e6 / SHARE));
   }
@@ -98,7 +100,9 @@ final class ReplicaCheckpoints {
     }
   }
 
-  /** Writes what a log that is about to move needs where it goes; false when that failed. */
+  /**
+   * Writes the checkpoints that a moving log needs in its destination. Returns false on failure.
+   */
   synchronized boolean writeAll(LogDirectory directory) {
     return attempt(
         directory,
@@ -109,9 +113,9 @@ final class ReplicaCheckpoints {
   }
 
   /**
-   * Has the recovery points and log start offsets written soon: what was recovered need not be
-   * checked again after the next crash, and records that somebody deleted must not come back with
-   * it. All that ask while one write is due share it.
+   * Schedules a checkpoint of the recovery points and log start offsets, so that the next crash
+   * neither repeats a completed recovery nor restores deleted records. Calls that are made while a
+   * write is scheduled share that write.
    */
   void writeRecoveryPointsSoon() {
     if (recoveryPointsWanted.compareAndSet(false, true)) {
@@ -140,13 +144,12 @@ final class ReplicaCheckpoints {
     try {
       write.accept(directory);
       if (failing.remove(directory)) {
-        LOG.info("checkpoints can be written again in {}", directory.path());
+        LOG.info("Checkpoints can be written again in {}", directory.path());
       }
       return true;
     } catch (LogFailedException failure) {
       if (directories.check(directory) && failing.add(directory)) {
-        LOG.warn(
-            "a checkpoint could not be written, which is tried again: {}", failure.getMessage());
+        LOG.warn("Failed to write a checkpoint, will retry: {}", failure.getMessage());
       }
       return false;
     }

@@ -13,7 +13,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * What is due for all replicas of a node from time to time; {@link ReplicaSupervisor} says when.
+ * The periodic maintenance tasks for all replicas of a node, scheduled by {@link
+ * ReplicaSupervisor}.
  */
 final class ReplicaChores {
 
@@ -22,10 +23,10 @@ final class ReplicaChores {
   private final ReplicaCheckpoints checkpoints;
   private volatile boolean begun;
 
-  /** Stands for the high watermarks that were written last, see {@link #highWatermarks}. */
+  /** The hash of the last checkpointed high watermarks; see {@link #highWatermarks}. */
   private volatile long written;
 
-  /** When each directory had last changed when its logs were looked for. */
+  /** The modification time of each directory at its last check for missing logs. */
   private final Map<LogDirectory, Long> changedMs = new ConcurrentHashMap<>();
 
   private final Set<LogDirectory> toLookAgain = ConcurrentHashMap.newKeySet();
@@ -38,14 +39,14 @@ final class ReplicaChores {
   }
 
   /**
-   * The images are of the present. Retention goes by their settings: with those of the past it
-   * could delete what is to be kept by now.
+   * Enables maintenance once the metadata images are current. With the settings of an old image,
+   * retention could delete records that must now be retained.
    */
   void begin() {
     begun = true;
   }
 
-  /** Has every replica look after its log. Any thread. */
+  /** Triggers the maintenance of every replica's log. This method is thread-safe. */
   void maintain() {
     if (!begun) {
       return;
@@ -54,8 +55,8 @@ final class ReplicaChores {
   }
 
   /**
-   * Also looks whether the logs are still where they were, and closes their files that nobody uses.
-   * For a thread that may block.
+   * Checkpoints the high watermarks, checks that the logs still exist, and closes idle files. This
+   * method blocks on I/O.
    */
   void checkpointHighWatermarks() {
     OpenFiles.ofProcess().restIdle();
@@ -66,7 +67,8 @@ final class ReplicaChores {
     }
     for (LogDirectory directory : directories.usable()) {
       if (isWritten && !directories.check(directory)) {
-        continue; // Writing the checkpoints would have shown that it cannot be used any more.
+        continue; // The directory has failed. It was probed because no checkpoint write has tested
+                  // it.
       }
       try {
         if (mayHaveChanged(directory)) {
@@ -78,7 +80,9 @@ final class ReplicaChores {
     }
   }
 
-  /** Once more than it has, as two changes may bear the same time. */
+  /**
+   * Also returns true once more after a change, because two changes may have the same timestamp.
+   */
   private boolean mayHaveChanged(LogDirectory directory) {
     long changed = directory.changedMs();
     Long before = changedMs.put(directory, changed);
@@ -90,8 +94,8 @@ final class ReplicaChores {
   }
 
   /**
-   * A number that changes with any high watermark, and with what replicas there are and where. To
-   * write a hundred thousand that are as they were would be most of what an idle node does.
+   * Returns a hash of the replicas, their directories and their high watermarks. Without it, an
+   * idle node would spend most of its time rewriting up to 100,000 unchanged entries.
    */
   private long highWatermarks() {
     long sum = 1;
@@ -104,7 +108,7 @@ final class ReplicaChores {
   }
 
   /**
-   * Has the replicas whose directory is gone look after their files: idle ones would not notice.
+   * Makes the replicas whose directory is missing check their files, as idle ones would not notice.
    */
   private void lookForLogs(LogDirectory directory) {
     List<TopicPartition> expected =
@@ -121,8 +125,8 @@ final class ReplicaChores {
   }
 
   /**
-   * For a thread that may block. Until the node serves all that the last run left is still true,
-   * and logs that are being opened shall not wait for it.
+   * Checkpoints the recovery points, blocking on I/O. This is skipped during startup, when the
+   * previous checkpoints are still valid and writing would delay the opening of logs.
    */
   void checkpointRecoveryPoints() {
     if (!directories.isStarting()) {

@@ -21,30 +21,31 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Removes replicas that are not assigned to this node any more, with their logs and what the
- * checkpoint files say of them. All of these go by name, so that a topic of the same name has to
- * wait for it.
+ * Removes the replicas that are no longer assigned to this node, along with their logs and
+ * checkpoint entries. These are all keyed by name, so a new topic with the same name must wait for
+ * the removal.
  *
- * <p>One thread at a time works here, in rounds: it takes the names from all replicas that wait,
- * and deletes files while none does. The checkpoints are written once for many: at once where
- * somebody waits for a name, else a little later. So a thousand topics cost little more than one,
- * and no other partition is held up. A node that stops leaves the files to its next start.
+ * <p>One thread at a time does the work in rounds. It renames the directories of all queued
+ * replicas, and deletes files while the queue is empty. One checkpoint write covers many removals.
+ * It happens immediately if a new replica is waiting for a name, and otherwise after a short delay.
+ * Removing a thousand topics therefore costs little more than removing one, and does not delay
+ * other partitions. At shutdown, the remaining files are left to the next startup.
  */
 final class ReplicaRemoval {
 
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaRemoval.class);
 
-  /** Before checkpoints that could not be written are written again. */
+  /** The delay before a failed checkpoint write is retried. */
   private static final long RETRY_MS = 1_000;
 
-  /** A replica that cannot be found any more. */
+  /** A replica that is being removed and is no longer visible to lookups. */
   private static final class Removed {
     final ReplicaHandle handle;
 
-    /** Completes once its name is free. */
+    /** Completes once the partition's name can be reused. */
     final CompletableFuture<Void> gone = new CompletableFuture<>();
 
-    /** Empty where no actor had it open. */
+    /** The replica's log, or empty if no actor had it open. */
     volatile Optional<PartitionLog> log = Optional.empty();
 
     volatile boolean isAwaited;
@@ -62,28 +63,32 @@ final class ReplicaRemoval {
   private final ReplicaRepairs repairs;
   private final Executor io;
 
-  /** Partitions of which something is left. */
+  /** The removals in progress. */
   private final Map<TopicPartition, Removed> underWay = new ConcurrentHashMap<>();
 
-  /** At most one for each replica that the node has had. Guarded by this, as the next three. */
+  /** The queue, with at most one entry per former replica. Guarded by this, like the next three. */
   private List<Removed> waiting = new ArrayList<>();
 
   private boolean isWorking;
   private boolean areCheckpointsDue;
   private boolean leavesFiles;
 
-  /** Replicas of which the checkpoints may still speak. Of whoever works, as the next three. */
+  /**
+   * The replicas that may still be in the checkpoints. Confined to the worker, like the next three.
+   */
   private final List<Removed> noted = new ArrayList<>();
 
   private boolean isPausing;
 
-  /** Logs whose directory has the name of a deleted one. */
+  /** The logs whose directories have been renamed for deletion. */
   private final ArrayDeque<PartitionLog> aside = new ArrayDeque<>();
 
   private boolean hasLeftovers;
 
   /**
-   * @param io does the work, on one thread at a time
+   * Creates a remover.
+   *
+   * @param io the executor for the work, which uses one thread at a time
    */
   ReplicaRemoval(
       AssignedReplicas replicas,
@@ -103,8 +108,8 @@ final class ReplicaRemoval {
   }
 
   /**
-   * Completes once nothing is left of earlier replicas of a partition; null when nothing is now.
-   * Any thread.
+   * Returns a stage that completes when the earlier replicas of a partition are removed, or null if
+   * no removal is in progress. This method is thread-safe.
    */
   @Nullable CompletionStage<Void> underWay(TopicPartition partition) {
     Removed removed = underWay.get(partition);
@@ -116,7 +121,7 @@ final class ReplicaRemoval {
     return removed.gone;
   }
 
-  /** Begins to remove replicas, which cannot be found from now on. Image thread. */
+  /** Unregisters replicas and starts removing them. Must be called on the image thread. */
   void remove(List<ReplicaHandle> handles) {
     for (ReplicaHandle handle : handles) {
       replicas.remove(handle);
@@ -131,12 +136,15 @@ final class ReplicaRemoval {
             add(removed);
           });
       if (!handle.tell(new ReplicaCommand.Delete(released))) {
-        released.complete(Optional.empty()); // It could not be opened: nobody has its files.
+        released.complete(Optional.empty()); // The log was never opened.
       }
     }
   }
 
-  /** The node stops: names are still freed, as others may wait for them. Any thread. */
+  /**
+   * Stops deleting files at shutdown. Names are still freed, as others may wait for them.
+   * Thread-safe.
+   */
   synchronized void leaveFiles() {
     leavesFiles = true;
   }
@@ -157,7 +165,7 @@ final class ReplicaRemoval {
       try {
         io.execute(this::work);
       } catch (RejectedExecutionException stopping) {
-        LOG.debug("the logs of deleted topics are left to the next start");
+        LOG.debug("Shutting down; the logs of deleted topics are removed at the next startup");
       }
     }
   }
@@ -204,13 +212,14 @@ final class ReplicaRemoval {
       ReplicaHandle handle = removed.handle;
       try {
         setAside(removed);
-      } catch (RuntimeException failure) { // whatever it is: the others wait
+      } catch (RuntimeException failure) { // One failure must not block the others.
         LOG.warn(
-            "the directory of deleted partition {} could not be removed: {}",
+            "Failed to remove the directory of deleted partition {}: {}",
             handle.partition(),
             failure.getMessage());
       }
-      // One that was never opened may have been a namesake of the log that is there.
+      // If the replica was never opened, the checkpoints may belong to another topic with this
+      // name.
       if (handle.hasHadLog()) {
         directories.forget(handle.partition());
       }
@@ -236,13 +245,13 @@ final class ReplicaRemoval {
   }
 
   /**
-   * Takes deleted partitions out of the checkpoint files, which go by name; only then may a topic
-   * of the same name open its logs: after a crash it would be given the offsets of the old one.
+   * Removes deleted partitions from the checkpoint files, which are keyed by name. Only then may a
+   * topic with the same name open its logs, or it would inherit the old offsets after a crash.
    */
   private void forget() {
     isPausing = false;
     if (noted.isEmpty()) {
-      return; // Whoever waits, the replica that was there has not been released yet.
+      return; // The replica that a caller is waiting for has not been released yet.
     }
     if (!checkpoints.writeRecoveryPoints() || !checkpoints.writeHighWatermarks()) {
       isPausing = true;
@@ -250,14 +259,14 @@ final class ReplicaRemoval {
       return;
     }
     for (Removed removed : noted) {
-      // Unless another replica of the name has come and gone meanwhile.
+      // Keep the entry if it belongs to a later removal of the same partition name.
       underWay.remove(removed.handle.partition(), removed);
       removed.gone.complete(null);
     }
     noted.clear();
   }
 
-  /** One log at a time: who waits for a name goes first. */
+  /** Deletes one log at a time, so that freeing a name takes priority. */
   private void deleteFiles() {
     PartitionLog log = aside.poll();
     if (log == null) {
@@ -268,7 +277,8 @@ final class ReplicaRemoval {
     try {
       log.delete();
     } catch (RuntimeException failure) {
-      LOG.warn("files of a deleted partition are left to the next start: {}", failure.getMessage());
+      LOG.warn(
+          "Failed to delete a removed log; the next startup deletes it: {}", failure.getMessage());
     }
   }
 }

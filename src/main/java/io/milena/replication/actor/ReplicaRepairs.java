@@ -17,19 +17,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Which replicas of this node have lost records, and how they come back without a restart. While
- * one is offline (see {@link OfflineReports}) nobody counts on it, so that only then its log may be
- * cut before the damage. It is opened once more, reported as usable, and catches up. Any thread.
+ * Tracks the replicas of this node that have lost records, and repairs them without a restart. A
+ * log may only be truncated at the corruption while its replica is offline (see {@link
+ * OfflineReports}), because nothing relies on the replica then. The log is reopened and reported as
+ * usable, and the replica catches up. This class is thread-safe.
  */
 final class ReplicaRepairs {
 
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaRepairs.class);
 
   /**
-   * A replica that has lost records.
+   * The repair of a replica that has lost records.
    *
-   * @param firstLostOffset the maximum when only opening the log will tell
-   * @param source of what it lacks; null until that is known
+   * @param firstLostOffset the first lost offset, or {@code Long.MAX_VALUE} if it is unknown until
+   *     the log is reopened
+   * @param source where the lost records come from, or null until that is known
    */
   private record Repair(long firstLostOffset, @Nullable RepairSource source) {}
 
@@ -40,7 +42,10 @@ final class ReplicaRepairs {
     this.nodeId = nodeId;
   }
 
-  /** A replica is offline; empty when its log did not fail. */
+  /**
+   * Registers a repair for an offline replica if possible. The failure is empty if its log did not
+   * fail.
+   */
   void onFailure(ReplicaHandle handle, Optional<LogFailedException> failure) {
     if (failure.isPresent() && handle.isRepairable(failure.get())) {
       repairs.put(handle, new Repair(failure.get().firstLostOffset(), null));
@@ -50,10 +55,10 @@ final class ReplicaRepairs {
   }
 
   /**
-   * Looks whether the log of a replica can be opened once more.
+   * Starts a repair if a replica's log can be reopened now.
    *
-   * @param set in which the replica is offline
-   * @return true once for each failure: then it is to be done
+   * @param set the replica set, which lists the replica as offline
+   * @return true if the caller must reopen the log, which happens once per failure
    */
   boolean begin(ReplicaHandle handle, ReplicaSetImage set) {
     Repair repair = repairs.get(handle);
@@ -64,7 +69,9 @@ final class ReplicaRepairs {
         && repairs.replace(handle, repair, new Repair(repair.firstLostOffset(), source));
   }
 
-  /** What to open a log with; one that is being repaired is checked from its damage on. */
+  /**
+   * Returns the state to open a log with. A log under repair is validated from its corruption on.
+   */
   OpenState openState(ReplicaHandle handle, StartCheckpoints atStart) {
     Repair repair = repairs.get(handle);
     ReplicaHandle.Offsets last = handle.offsets();
@@ -72,14 +79,14 @@ final class ReplicaRepairs {
       return new OpenState(
           last.recoveryPoint(),
           last.logStartOffset(),
-          // Of a log that somebody has put there since, the mark of a clean stop says nothing.
+          // The clean shutdown marker does not cover a log that was added since the shutdown.
           atStart.cleanShutdown() && atStart.knows(handle.partition()) && !handle.hasHadLog());
     }
     return new OpenState(
         Math.min(last.recoveryPoint(), repair.firstLostOffset()), last.logStartOffset(), false);
   }
 
-  /** The high watermark of the log when it was last open. */
+  /** Returns the high watermark from when the log was last open. */
   long highWatermark(ReplicaHandle handle, StartCheckpoints atStart) {
     return repairs.containsKey(handle)
         ? handle.offsets().highWatermark()
@@ -87,10 +94,10 @@ final class ReplicaRepairs {
   }
 
   /**
-   * Decides what becomes of a log that has been opened and may lack records.
+   * Handles any lost records in a log that has just been opened.
    *
-   * @throws LogFailedException where another replica may have what it lacks: it is offline until it
-   *     is known who has
+   * @throws LogFailedException if another replica may have the lost records; this replica then
+   *     stays offline until the source of the repair is known
    */
   void settle(ReplicaHandle handle, PartitionLog.Opened opened) {
     PartitionLog log = opened.log();
@@ -99,7 +106,8 @@ final class ReplicaRepairs {
     if (repair != null && repair.source() == RepairSource.LEADER) {
       long lost = damages.isEmpty() ? Long.MAX_VALUE : damages.getFirst().firstOffset();
       long end = log.truncateTo(Math.min(lost, repair.firstLostOffset()));
-      LOG.info("{} copies what it has lost, from offset {} on", handle.partition(), end);
+      LOG.info(
+          "Repairing {} by copying its lost records from offset {} on", handle.partition(), end);
       return;
     }
     boolean mayBeElsewhere = handle.hasOthers() && repair == null;
@@ -114,40 +122,41 @@ final class ReplicaRepairs {
     if (log.logEndOffset() >= end) {
       return;
     }
-    String what = "it ends at offset " + log.logEndOffset() + " and had records up to " + end;
+    String what = "it ends at offset " + log.logEndOffset() + ", but had records up to " + end;
     if (mayBeElsewhere) {
       if (isEmpty || log.logEndOffset() < known.recoveryPoint()) {
         throw LogFailedException.lostRecords(log.directory(), what, log.logEndOffset());
       }
-      return; // Never flushed: the machine has crashed, which the node's registration tells.
+      return; // Only unflushed records were lost, in a machine crash that the node's registration
+              // reports.
     }
     LOG.error(
-        "{} has lost records: {}. Its files were removed, or the disk lost them; if you have a"
-            + " copy, put it back while the node is stopped",
+        "Partition {} has lost records: {}. Its files were deleted, or the disk lost them. If you"
+            + " have a backup, restore it while the node is stopped",
         handle.partition(),
         what);
     if (isEmpty) {
-      // Who has read up to there must not miss what comes now.
+      // Do not reuse offsets, or consumers that have read up to there would miss new records.
       log.truncateFullyAndStartAt(end);
     }
   }
 
   private static void tellOf(RecoveryReport.Damage damage, TopicPartition partition) {
     LOG.error(
-        "{} goes on without some of its records: {}. Who reads there gets CORRUPT_MESSAGE until it"
-            + " goes on at offset {}. If you have a copy of the file, put it back while the node is"
-            + " stopped",
+        "Partition {} stays online without some of its records: {}. Consumers get CORRUPT_MESSAGE"
+            + " there until they seek to offset {}. If you have a backup of the file, restore it"
+            + " while the node is stopped",
         partition,
         damage,
         damage.nextOffset());
   }
 
-  /** Whether a replica has lost records, and its log is not open again. */
+  /** Returns whether a replica has lost records and its log has not been reopened yet. */
   boolean has(ReplicaHandle handle) {
     return repairs.containsKey(handle);
   }
 
-  /** The log is open again; false when it was not being repaired. */
+  /** Ends the repair of a replica. Returns false if it was not being repaired. */
   boolean end(ReplicaHandle handle) {
     return repairs.remove(handle) != null;
   }

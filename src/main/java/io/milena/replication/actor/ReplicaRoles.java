@@ -16,8 +16,8 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells the replicas of this node what the metadata images make of them: whether they lead, follow
- * or neither, and with which configuration. Image thread.
+ * Applies the roles and configurations in metadata images to the replicas of this node. Confined to
+ * the image thread.
  */
 final class ReplicaRoles {
 
@@ -30,7 +30,10 @@ final class ReplicaRoles {
   private final LogOpener opener;
 
   /**
-   * @param incarnation this life of the node: what an image grants to another one is not for it
+   * Creates an instance.
+   *
+   * @param incarnation the ID of this incarnation of the node; roles that an image grants to
+   *     another incarnation are ignored
    */
   ReplicaRoles(
       int nodeId,
@@ -50,10 +53,10 @@ final class ReplicaRoles {
   }
 
   /**
-   * Tells a replica its role, unless it has it already. One that is offline has its log opened once
-   * more when it can be repaired.
+   * Sends a replica its role if that has changed. The log of an offline replica is reopened if it
+   * can be repaired.
    *
-   * @param set of its partition
+   * @param set the replica set of its partition
    */
   void assign(ReplicaHandle handle, ReplicaSetImage set, MetadataImage image) {
     handle.hasOthers(set.replicas().size() > 1);
@@ -95,15 +98,16 @@ final class ReplicaRoles {
   }
 
   /**
-   * Until this life is registered an image speaks of an earlier one: others may lead by now, and
-   * what would be committed alone is not.
+   * Returns whether an image contains this incarnation's registration. Earlier images describe a
+   * previous incarnation. Leadership may have moved since, so acting on them could acknowledge
+   * records that are not committed.
    */
   boolean isOfThisLife(MetadataImage image) {
     NodeImage self = image.nodes().get(nodeId);
     return self != null && self.incarnation().equals(incarnation);
   }
 
-  /** Brings changed settings to the replicas that they are about. */
+  /** Applies configuration changes to the affected replicas. */
   void reconfigure(MetadataDelta delta, MetadataImage image) {
     boolean everyTopic = false;
     for (ConfigResource resource : delta.configs()) {
@@ -132,7 +136,7 @@ final class ReplicaRoles {
       for (ReplicaHandle handle : handles) {
         handle.config(config);
         handle.tell(new ReplicaCommand.Reconfigure(config));
-        // A leader's minimum goes with the in-sync replicas of the same image.
+        // A leader must get min.insync.replicas together with the ISR of the same image.
         PartitionImage partition = topic.partitions().get(handle.partition().partition());
         assign(handle, image.replicaSetOf(partition), image);
       }

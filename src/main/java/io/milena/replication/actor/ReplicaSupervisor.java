@@ -15,23 +15,23 @@ import io.milena.replication.actor.replica.ReplicaHandle;
 import java.time.Duration;
 
 /**
- * Parent of the replica actors of a node, and the clock of their common chores. {@link
- * LocalReplicas} creates it, and {@link LogOpener} tells it what to start; it decides nothing.
+ * The parent of a node's replica actors, which also schedules their periodic maintenance. {@link
+ * LocalReplicas} creates it, and {@link LogOpener} requests the actors to start.
  */
 final class ReplicaSupervisor extends AbstractOnMessageBehavior<ReplicaSupervisor.Command> {
 
-  /** Dispatcher of the replica actors; see {@link CarrierExecutorConfigurator}. */
+  /** The dispatcher of the replica actors; see {@link CarrierExecutorConfigurator}. */
   static final String DISPATCHER = "milena.replica-dispatcher";
 
   private static final Props ON_DISPATCHER = DispatcherSelector.fromConfig(DISPATCHER);
 
   sealed interface Command {}
 
-  /** A log has been opened: its actor can start. */
+  /** Starts the actor for a log that has been opened. */
   record Start(ReplicaHandle handle, PartitionLog log, ReplicaConfig config, long highWatermark)
       implements Command {}
 
-  /** A chore is due. */
+  /** A timer message for a maintenance task. */
   enum Chore implements Command {
     MAINTAIN,
     CHECKPOINT_HIGH_WATERMARKS,
@@ -80,7 +80,7 @@ final class ReplicaSupervisor extends AbstractOnMessageBehavior<ReplicaSuperviso
 
   private void onStart(Start start) {
     ReplicaHandle handle = start.handle();
-    // One that fails stops, which is Akka's way without a strategy; with one it would cost 0.2 KiB.
+    // A failed actor stops, which is Akka's default. An explicit strategy would cost 0.2 KiB each.
     Behavior<ReplicaCommand> actor =
         ReplicaActor.create(
             handle, start.log(), start.config(), start.highWatermark(), environment);

@@ -8,12 +8,12 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 
 /**
- * What the checkpoint files of a log directory said when the node started: logs that were there
- * then are opened by it.
+ * The contents of a log directory's checkpoint files at startup, which are used to open the logs
+ * that existed then.
  */
 final class StartCheckpoints {
 
-  /** Nothing is known. */
+  /** An instance without any checkpoints. */
   static final StartCheckpoints NONE = new StartCheckpoints();
 
   private final boolean cleanShutdown;
@@ -42,19 +42,21 @@ final class StartCheckpoints {
     return new StartCheckpoints(directory);
   }
 
-  /** Whether anything was said of a partition. */
+  /** Returns whether any checkpoint lists a partition. */
   boolean knows(TopicPartition partition) {
     return recoveryPoints.containsKey(partition)
         || logStartOffsets.containsKey(partition)
         || highWatermarks.containsKey(partition);
   }
 
-  /** Whether the last run closed every log. */
+  /** Returns whether the last run closed every log. */
   boolean cleanShutdown() {
     return cleanShutdown;
   }
 
-  /** What the files said, to be kept for a log that cannot be opened. */
+  /**
+   * Returns a partition's checkpointed offsets, which are preserved if its log cannot be opened.
+   */
   ReplicaHandle.Offsets offsets(TopicPartition partition) {
     return new ReplicaHandle.Offsets(
         recoveryPoints.getOrDefault(partition, 0L),
@@ -67,8 +69,7 @@ final class StartCheckpoints {
   }
 
   /**
-   * The node serves: a log opened from now on is a new one, and what was said of its name is of no
-   * use.
+   * Clears all entries after startup. Any log that is opened later is new, so they do not apply.
    */
   void forget() {
     recoveryPoints.clear();
@@ -77,7 +78,9 @@ final class StartCheckpoints {
     topicIds.clear();
   }
 
-  /** The log that was meant is gone: what was said of its name is not true of another's. */
+  /**
+   * Removes the entries of a deleted log, so that they are not applied to a new log with its name.
+   */
   void forget(TopicPartition partition) {
     recoveryPoints.remove(partition);
     logStartOffsets.remove(partition);

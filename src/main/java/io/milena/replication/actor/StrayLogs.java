@@ -162,7 +162,7 @@ final class StrayLogs {
       try {
         directory.deleteLeftovers();
       } catch (LogFailedException failure) {
-        LOG.warn("files of deleted topics are left behind: {}", failure.getMessage());
+        LOG.warn("Failed to delete the files of deleted topics: {}", failure.getMessage());
       }
     }
   }

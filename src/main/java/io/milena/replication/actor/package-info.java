@@ -1,6 +1,6 @@
 /**
- * The replicas of a node together: their logs are opened, given roles, cleaned, moved and removed
- * as the metadata says.
+ * Manages the replicas of a node. It opens, compacts, moves and removes their logs and assigns
+ * their roles, according to the metadata.
  */
 @NullMarked
 package io.milena.replication.actor;

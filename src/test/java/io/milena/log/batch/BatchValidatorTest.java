@@ -390,7 +390,8 @@ class BatchValidatorTest {
     assertThat(rejected.error()).isEqualTo(Errors.INVALID_RECORD);
     assertThat(rejected.message()).contains(compression, "3 records");
     if (!compression.equals("snappy")) {
-      assertThat(rejected.message()).contains("producer 77", "sequence 12", "cannot be unpacked");
+      assertThat(rejected.message())
+          .contains("producer 77", "sequence 12", "cannot be decompressed");
     }
   }
 

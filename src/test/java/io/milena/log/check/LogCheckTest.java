@@ -152,13 +152,13 @@ class LogCheckTest {
     cutFile(last, 10);
 
     LogCondition found = LogCheck.check(directory);
-    assertFound(found, Kind.DAMAGED, last.getFileName().toString(), "is cut after");
+    assertFound(found, Kind.DAMAGED, last.getFileName().toString(), "is truncated after");
     assertThat(found.endOffset()).isEqualTo(END - RECORDS);
     assertThat(found.knownEndOffset()).isEqualTo(END);
 
     assertThat(LogRepair.repair(found, false)).isEmpty();
     assertThat(LogCheck.check(directory)).isEqualTo(found);
-    assertThat(LogRepair.repair(found, true)).hasSize(1).first().asString().contains("cut ");
+    assertThat(LogRepair.repair(found, true)).hasSize(1).first().asString().contains("truncated ");
     assertThat(LogCheck.check(directory).sound()).isTrue();
     assertHoldsFirst(reopen(), END - RECORDS);
   }
@@ -171,7 +171,7 @@ class LogCheckTest {
     cutFile(last, 10);
     LogCondition found = LogCheck.check(directory);
     assertThat(found.sound()).isTrue();
-    assertFound(found, Kind.NOTE, last.getFileName().toString(), "the next start cuts");
+    assertFound(found, Kind.NOTE, last.getFileName().toString(), "automatically truncates");
     assertHoldsFirst(open(new OpenState(baseOffsets().getLast(), 0, false)).log(), END - RECORDS);
   }
 

@@ -8,17 +8,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a node does while appends find no space on its disk, however many logs find out: it says so
- * once, and once that there is space again; and it asks the metadata group to go on without it, so
- * that no acknowledgement waits for it.
+ * Handles a full disk for all logs of a node. It logs once when the disk fills up and once when
+ * space is available again. It also asks the metadata quorum to remove this node from the ISRs, so
+ * that acknowledgements do not wait for it.
  */
 public final class DiskSpace {
 
   private static final Logger LOG = LoggerFactory.getLogger(DiskSpace.class);
 
   /**
-   * Before the group is asked again. A replica that has all there is comes back into the ISR while
-   * nobody writes, and finds out with the next record.
+   * The minimum interval between requests. A caught-up replica rejoins the ISR while its partition
+   * is idle, and only detects the full disk again with the next record.
    */
   private static final Duration PAUSE = Duration.ofMillis(500);
 
@@ -30,30 +30,31 @@ public final class DiskSpace {
   private long askedNanos;
 
   /**
-   * @param leaveInSync asks the metadata group that others lead, and are in sync without this node
+   * Creates a handler.
+   *
+   * @param leaveInSync requests that the metadata quorum move leadership away from this node and
+   *     remove it from the ISRs
    */
   public DiskSpace(Supplier<CompletionStage<?>> leaveInSync, Clock clock) {
     this.leaveInSync = leaveInSync;
     this.clock = clock;
   }
 
-  /**
-   * A log could not be appended to for want of space, for the first time since it last had some.
-   */
+  /** Records that a log's appends have started failing because the disk is full. */
   synchronized void onFull(String message) {
     if (logsWithoutSpace++ == 0) {
-      LOG.error("appends are refused, reads go on: {}", message);
+      LOG.error("Rejecting appends; reads are not affected: {}", message);
     }
   }
 
-  /** A log that had no space has some again, or is gone. */
+  /** Records that such a log can append again or has been removed. */
   synchronized void onSpace() {
     if (--logsWithoutSpace == 0) {
-      LOG.info("there is space on the disk again: appends go on");
+      LOG.info("Disk space is available again; accepting appends");
     }
   }
 
-  /** An append was refused for want of space: the others shall go on without this node. */
+  /** Requests removal from the ISRs after an append failed because the disk is full. */
   void onRefused() {
     if (isToAsk()) {
       var _ = leaveInSync.get().whenComplete((_, _) -> onAnswered());

@@ -10,36 +10,38 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /**
- * Batches that came too early, which is usual where leadership has just moved. Refused, the client
- * would wait for its retry backoff; so they wait here for a while instead.
+ * Briefly holds batches that arrive too early, which is common right after a leader change.
+ * Rejecting them would make the client wait for its retry backoff. There are two cases:
  *
  * <ul>
- *   <li>A client that was sent to the next leader is there before that one knows that it leads:
- *       nodes learn of a change at about the same time, not at the same.
- *   <li>A client sends the next leader new batches while the last one still refuses older ones,
- *       which follow within milliseconds.
+ *   <li>A client reaches the new leader before that node knows that it is the leader, because nodes
+ *       learn of a change at slightly different times.
+ *   <li>A client sends new batches to the new leader while the old leader is still rejecting
+ *       earlier ones, which are retried within milliseconds.
  * </ul>
  *
- * Confined to a {@link ReplicaActor}.
+ * <p>This class is confined to a {@link ReplicaActor}.
  */
 final class EarlyBatches {
 
-  /** For so long after a leader has begun batches may wait for others. */
+  /** How long after a leader change out-of-order batches may be held. */
   private static final long FIRST_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  /** The clients' usual {@code retry.backoff.ms}: to hold them for longer gains nothing. */
+  /** The default {@code retry.backoff.ms} of clients. Holding a batch for longer gains nothing. */
   private static final long HELD_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(100);
 
   /**
-   * Of one producer, waiting for others. A client has five requests on their way at most (to be
-   * idempotent), and what is missing must be able to come behind those that wait.
+   * The maximum out-of-order batches per producer. An idempotent client has at most five requests
+   * in flight, and needs free slots to send the missing batches.
    */
   private static final int OF_PRODUCER_MAX = 3;
 
   private static final int HELD_MAX = 256;
 
   /**
-   * @param cameNanos when it came
+   * A held batch.
+   *
+   * @param cameNanos the monotonic time of its arrival
    */
   record Held(ReplicaCommand.Append append, long producerId, long cameNanos) {
 
@@ -47,7 +49,7 @@ final class EarlyBatches {
       return cameNanos + HELD_NANOS_MAX - nowNanos;
     }
 
-    /** Whether it waits no longer. */
+    /** Returns whether the batch has been held for the maximum time. */
     boolean isLate(long nowNanos) {
       return nanosToDeadline(nowNanos) <= 0;
     }
@@ -56,7 +58,7 @@ final class EarlyBatches {
   private final List<Held> held = new ArrayList<>();
   private long sinceNanos;
 
-  /** This replica leads from now on. */
+  /** Records that this replica has become the leader. */
   void begin(long nowNanos) {
     sinceNanos = nowNanos;
   }
@@ -65,12 +67,12 @@ final class EarlyBatches {
     return held.isEmpty();
   }
 
-  /** A batch that comes now. */
+  /** Wraps a batch that has just arrived. */
   static Held came(ReplicaCommand.Append append, long nowNanos) {
     return new Held(append, producerId(append), nowNanos);
   }
 
-  /** Takes a batch that came before one that it follows; false when it is to be refused. */
+  /** Holds a batch that arrived before its predecessor. Returns false if it must be rejected. */
   boolean holdForOthers(Held batch) {
     return batch.cameNanos() - sinceNanos < FIRST_NANOS
         && held.stream().filter(each -> each.producerId() == batch.producerId()).count()
@@ -78,29 +80,34 @@ final class EarlyBatches {
         && holdForLeadership(batch);
   }
 
-  /** Takes a batch that came before this replica leads; false when it is to be refused. */
+  /**
+   * Holds a batch that arrived before this replica is the leader. Returns false if it must be
+   * rejected.
+   */
   boolean holdForLeadership(Held batch) {
     return held.size() < HELD_MAX && held.add(batch);
   }
 
-  /** Who sent a batch; to be read before it is answered, as its bytes may be another's then. */
+  /**
+   * Returns a batch's producer ID. Call this before replying, after which the buffer may be reused.
+   */
   static long producerId(ReplicaCommand.Append append) {
     return PartitionLog.producerId(append.records());
   }
 
-  /** Whose batches are held. */
+  /** Returns the IDs of the producers that have held batches. */
   Set<Long> producerIds() {
     return held.stream().map(Held::producerId).collect(Collectors.toCollection(LinkedHashSet::new));
   }
 
-  /** Those of a producer, in the order in which they came; they are held no longer. */
+  /** Removes and returns a producer's batches in arrival order. */
   ArrayDeque<Held> take(long producerId) {
     ArrayDeque<Held> taken = new ArrayDeque<>();
     held.removeIf(each -> each.producerId() == producerId && taken.add(each));
     return taken;
   }
 
-  /** Time until the first is refused. Only while there is one. */
+  /** Returns the time until the first batch expires. At least one batch must be held. */
   long nanosToDeadline(long nowNanos) {
     return held.stream().mapToLong(each -> each.nanosToDeadline(nowNanos)).min().orElseThrow();
   }

@@ -10,7 +10,7 @@ import java.util.concurrent.Executor;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Removes a replica's files that have waited for {@code file.delete.delay.ms}, on io threads. */
+/** Deletes a replica's removed files on the I/O threads after {@code file.delete.delay.ms}. */
 final class ExpiredFiles {
 
   private static final Logger LOG = LoggerFactory.getLogger(ExpiredFiles.class);
@@ -36,12 +36,14 @@ final class ExpiredFiles {
       try {
         removal.run();
       } catch (LogFailedException failure) {
-        LOG.warn("files stay until the node is restarted: {}", failure.getMessage());
+        LOG.warn(
+            "Failed to delete old segment files; they remain until the node restarts: {}",
+            failure.getMessage());
       }
     });
   }
 
-  /** Has {@link ReplicaCommand.RemoveFiles} sent when the next are due. */
+  /** Schedules {@link ReplicaCommand.RemoveFiles} for when the next files are due. */
   void schedule() {
     OptionalLong next = log.nextExpiryMs();
     if (next.isPresent()) {

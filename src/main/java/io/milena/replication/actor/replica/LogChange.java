@@ -6,6 +6,6 @@ import io.milena.log.PartitionLog;
 @FunctionalInterface
 public interface LogChange {
 
-  /** Makes the change; called on the replica's actor. */
+  /** Applies the change. This is called on the replica's actor. */
   void apply(PartitionLog log);
 }

@@ -30,36 +30,40 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One partition replica: the only writer of its log. {@link ReplicaSupervisor} creates it once the
- * log has been opened, so it starts recovered. It runs on the network loop that sends to it
- * whenever it is idle (see {@link CarrierExecutorConfigurator}), as a disk task: if a write blocks,
- * another thread takes the loop over. Flushes and the removal of files run on other threads.
+ * The actor of a partition replica and the only writer of its log. {@link ReplicaSupervisor}
+ * creates it after the log has been opened and recovered. An idle actor runs on the network event
+ * loop that sends it a message (see {@link CarrierExecutorConfigurator}). It runs there as a disk
+ * task, so another thread takes over the loop if a write blocks. Flushes and file deletions run on
+ * other threads.
  *
- * <p>{@link ReplicaCore} has the rules. Order on an append: write, publish the view, acknowledge.
- * In fsync mode the view's high watermark and the acknowledgement wait for a flush that covers the
- * append; all appends that came while one flush ran share the next (group commit).
+ * <p>{@link ReplicaCore} implements the replication logic. An append is written, published in the
+ * view, and then acknowledged. In fsync mode, the high watermark and the acknowledgement wait for a
+ * flush that covers the append, and all appends that arrive during one flush share the next (group
+ * commit).
  */
 public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand> {
 
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaActor.class);
 
-  /** How long a closed actor refuses what was on its way to it; then it stops. */
+  /** How long a closed actor keeps rejecting in-flight commands before it stops. */
   private static final Duration LINGER = Duration.ofSeconds(10);
 
   /** How long a leader keeps expired tombstones for a follower whose catch-up has stalled. */
   private static final Duration CATCH_UP_STALL_MAX = Duration.ofMinutes(5);
 
   /**
-   * What the actor is given by {@link LocalReplicas}.
+   * The dependencies that {@link LocalReplicas} provides to the actor.
    *
-   * @param nodeId this node
-   * @param io runs flushes that nobody waits for, and file removal
-   * @param flushers returns the executor for the flushes of one replica in fsync mode, see {@link
+   * @param nodeId the ID of this node
+   * @param io runs background flushes and file deletions
+   * @param flushers returns the executor for the flushes of one replica in fsync mode; see {@link
    *     FlushRounds}
-   * @param checkpointSoon told when a crash should find another log start offset or recovery point
-   * @param diskSpace told when an append finds none
-   * @param onOffline told that a replica went offline, and of the failure of its log if it had one
-   * @param inSync told how the followers of a replica do that leads
+   * @param checkpointSoon requests a checkpoint after the log start offset or recovery point
+   *     changed
+   * @param diskSpace is notified when an append fails on a full disk
+   * @param onOffline is notified when a replica goes offline, with its log's failure if there is
+   *     one
+   * @param inSync returns the listener for a leader's reports about its followers
    */
   public record Environment(
       int nodeId,
@@ -81,18 +85,18 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
   private final ExpiredFiles expiredFiles;
   private final EarlyBatches early = new EarlyBatches();
 
-  /** When the timer of {@link #scheduleExpiry} is due; only while it runs. */
+  /** When the timer of {@link #scheduleExpiry} fires. Only valid while that timer is active. */
   private long expiryDueNanos;
 
   private ReplicaConfig config;
 
-  /** What a crash left is being brought to disk, so that the next need not check it again. */
+  /** Whether recovered data is being flushed, so that another crash does not rescan it. */
   private boolean settling;
 
   private boolean offline;
   private boolean closed;
 
-  /** The actor of a log that is open, which nobody else writes to from now on. */
+  /** Creates the actor for an open log, of which it becomes the only writer. */
   public static Behavior<ReplicaCommand> create(
       ReplicaHandle handle,
       PartitionLog log,
@@ -153,7 +157,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
         case ReplicaCommand.DeleteRecords delete -> onDeleteRecords(delete);
         case ReplicaCommand.Lead lead -> onLead(lead);
         case ReplicaCommand.Follow(int epoch, int leader) -> {
-          LOG.debug("{} follows node {} in epoch {}", handle.partition(), leader, epoch);
+          LOG.debug("Replica {} follows node {} in epoch {}", handle.partition(), leader, epoch);
           core.follow(epoch, leader);
           onChange();
         }
@@ -208,7 +212,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
       appendEarly();
       if (!closed && !offline) {
         LOG.error(
-            "{} goes offline, its actor has ended unexpectedly: restart the node",
+            "Replica {} is going offline because its actor stopped unexpectedly; restart the node",
             handle.partition());
         handle.publish(EmptyViews.OFFLINE);
         environment.onOffline().accept(handle, Optional.empty());
@@ -218,7 +222,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
     return super.onSignal(signal);
   }
 
-  // ---- leading
+  // ---- leader
 
   private void onAppend(ReplicaCommand.Append append) {
     long producerId =
@@ -236,7 +240,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
     }
   }
 
-  /** Whether an append that is refused now may soon not be, and waits for that. */
+  /** Holds a rejected append if it may succeed shortly, and returns whether it is held. */
   private boolean isHeld(AppendOutcome.Rejected rejected, EarlyBatches.Held append) {
     return switch (rejected.error()) {
       case OUT_OF_ORDER_SEQUENCE_NUMBER -> early.holdForOthers(append);
@@ -248,12 +252,12 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
     };
   }
 
-  /** What this replica is has changed, or the time of those that came early may be over. */
+  /** Retries the held batches after a role change or a timeout. */
   private void appendEarly() {
     early.producerIds().forEach(this::appendEarlyOf);
   }
 
-  /** The turn of a producer's batches that came early may have come. */
+  /** Retries a producer's held batches. */
   private void appendEarlyOf(long producerId) {
     boolean isAnyAppended = false;
     boolean isAnyLate = false;
@@ -264,14 +268,14 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
       try {
         outcome = append(held.append());
       } catch (RuntimeException failure) {
-        // The replica goes offline, and knows nothing of these any more.
+        // The replica is going offline, and these batches are no longer tracked anywhere else.
         turn.forEach(lost -> ReplicaHandle.refuse(lost.append(), handle.partition()));
         throw failure;
       }
       turn.removeFirst();
       isAnyAppended |= outcome instanceof AppendOutcome.Appended;
       if (outcome instanceof AppendOutcome.Rejected rejected) {
-        // Those behind a late one would only be appended before it.
+        // Also reject the batches after an expired one, because they would overtake it.
         isAnyLate |= held.isLate(environment.clock().monotonicNanos());
         if (isAnyLate || !isHeld(rejected, held)) {
           held.append().reply().complete(rejected);
@@ -283,7 +287,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
     }
   }
 
-  /** Appends if that may be, and answers once it is kept well enough; not where it is rejected. */
+  /** Appends and replies once the records are durable. The caller must reply to a rejection. */
   private AppendOutcome append(ReplicaCommand.Append append) {
     AppendOutcome.Rejected refusal = core.refusal(append.expectedLeaderEpoch(), append.acks());
     if (refusal != null) {
@@ -334,7 +338,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
   private void onLead(ReplicaCommand.Lead lead) {
     long now = environment.clock().monotonicNanos();
     if (lead.leaderEpoch() > core.leaderEpoch()) {
-      LOG.debug("{} leads in epoch {}", handle.partition(), lead.leaderEpoch());
+      LOG.debug("Replica {} is the leader in epoch {}", handle.partition(), lead.leaderEpoch());
       early.begin(now);
     }
     core.lead(
@@ -350,7 +354,9 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
   }
 
   /**
-   * @throws LogFailedException where the records are damaged and another replica can lead
+   * Validates the batch at an offset if another replica can be the leader.
+   *
+   * @throws LogFailedException if the batch is corrupt
    */
   private void onSuspect(long offset) {
     if (core.hasSuccessor() || core.role() == ReplicaRole.FOLLOWER) {
@@ -393,7 +399,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
     scheduleExpiry(now);
   }
 
-  // ---- following
+  // ---- follower
 
   private void onLeaderAnswered(ReplicaCommand.LeaderAnswered answered) {
     long recoveryPoint = log.recoveryPoint();
@@ -425,7 +431,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
         logTruncation(truncated, answered.answer());
         onFollowed();
         if (truncated.toOffset() < recoveryPoint) {
-          // A start would take the log for one that has lost records.
+          // Otherwise the next startup would conclude that the log has lost records.
           environment.checkpointSoon().run();
         }
       }
@@ -435,7 +441,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
       environment.checkpointSoon().run();
     }
     if (followed instanceof FollowedAnswer.Refused(Errors error, String message)) {
-      LOG.warn("{} was sent what it cannot append: {}", handle.partition(), message);
+      LOG.warn("Follower {} rejected a batch from its leader: {}", handle.partition(), message);
       answered.done().completeExceptionally(error.exception(message));
     } else {
       answered.done().complete(null);
@@ -451,8 +457,8 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
   private void logTruncation(FollowedAnswer.Truncated truncated, LeaderAnswer answer) {
     if (truncated.toOffset() < truncated.highWatermark()) {
       LOG.warn(
-          "{} gives up offsets {} to {}, which were committed up to {}: its leader of epoch {} was"
-              + " elected uncleanly and does not have them",
+          "Truncating {} discards offsets {} to {}, which were committed up to {}: the leader of"
+              + " epoch {} was elected uncleanly and does not have them",
           handle.partition(),
           truncated.toOffset(),
           truncated.fromOffset() - 1,
@@ -460,7 +466,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
           answer.leaderEpoch());
     } else {
       LOG.info(
-          "{} truncated from {} to {} to agree with its leader of epoch {}",
+          "Truncated {} from offset {} to {} to match its leader of epoch {}",
           handle.partition(),
           truncated.fromOffset(),
           truncated.toOffset(),
@@ -468,9 +474,9 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
     }
   }
 
-  // ---- the disk
+  // ---- flushing and disk space
 
-  /** The log has grown: starts the flush that the topic's settings ask for. */
+  /** Starts the flush that the topic's configuration requires after an append. */
   private void flush() {
     if (core.isFsync() || core.awaitsFlush()) {
       flushIfAwaited();
@@ -500,7 +506,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
       core.onLogEnd();
       publish();
       core.acknowledge();
-      // Also what was rolled meanwhile, and is not wholly flushed.
+      // This also covers a segment that was rolled during the flush.
       flushIfAwaited();
     }
     if (wanted && !core.isFsync() && !flushes.isRunning()) {
@@ -515,10 +521,10 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
   }
 
   /**
-   * The log cut itself back to its last whole batch: readers go on, and so will writers once there
-   * is space.
+   * Handles a full disk. The log has truncated the partial write, so reads continue, and writes
+   * resume once space is available.
    *
-   * @throws LogFailedException where something else failed
+   * @throws LogFailedException if the failure is not a resource shortage
    */
   private void onNoSpace(LogFailedException failure) {
     if (failure.kind() != LogFailedException.Kind.SHORTAGE) {
@@ -538,7 +544,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
     }
   }
 
-  // ---- upkeep
+  // ---- maintenance
 
   private void onReconfigure(ReplicaCommand.Reconfigure reconfigure) {
     config = reconfigure.config();
@@ -569,12 +575,13 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
       expiredFiles.schedule();
     } catch (RuntimeException failure) {
       change.done().completeExceptionally(failure);
-      // Also on a full disk: segments may have been replaced halfway, which a restart sorts out.
+      // Go offline even on a full disk, as a half-completed segment swap needs a restart to
+      // recover.
       goOffline(failure);
     }
   }
 
-  // ---- the end
+  // ---- closing and failure
 
   private void onClose(ReplicaCommand.Close close) {
     core.end(Errors.NOT_LEADER_OR_FOLLOWER, handle.partition() + " is being closed");
@@ -605,8 +612,8 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
   }
 
   /**
-   * Takes no more commands, and stops once those that were on their way have been refused: Akka
-   * would drop them, and whoever asked would wait for ever.
+   * Stops accepting commands, and stops the actor after rejecting those in flight. Otherwise Akka
+   * would drop them, and their senders would wait forever.
    */
   private void linger() {
     closed = true;
@@ -647,19 +654,19 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
     Optional<LogFailedException> ofLog =
         failure instanceof LogFailedException log ? Optional.of(log) : Optional.empty();
     if (ofLog.isPresent() && ofLog.get().kind() == LogFailedException.Kind.DIRECTORY) {
-      // One line for the directory is enough.
-      LOG.debug("{} goes offline: {}", handle.partition(), failure.getMessage());
+      // The failure of the directory has already been logged.
+      LOG.debug("Replica {} goes offline: {}", handle.partition(), failure.getMessage());
     } else {
       LOG.error(
-          "{} goes offline, the rest of the node goes on: {}. {}",
+          "Replica {} goes offline; other partitions are not affected: {}. {}",
           handle.partition(),
           failure.getMessage(),
           handle.isRepairable(failure)
-              ? "It is copied from another replica."
+              ? "It will be copied from another replica."
               : "Repair the disk or its directory and restart the node.");
     }
     if (ofLog.isEmpty()) {
-      LOG.error("cause, a defect of Milena's:", failure);
+      LOG.error("The failure was caused by a bug in Milena", failure);
     }
     offline = true;
     log.abandon();
@@ -671,7 +678,10 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
     environment.onOffline().accept(handle, ofLog);
   }
 
-  /** After a change of what this replica is: what it shows, whom it answers, what must to disk. */
+  /**
+   * After a state change, publishes the view, completes pending appends and starts any needed
+   * flush.
+   */
   private void onChange() {
     publish();
     core.acknowledge();

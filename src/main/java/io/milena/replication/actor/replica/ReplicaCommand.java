@@ -13,7 +13,10 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 
-/** What a {@link ReplicaActor} is asked. All of it stays on the node: bytes travel by reference. */
+/**
+ * A message to a {@link ReplicaActor}. Messages never leave the node, so buffers are passed by
+ * reference.
+ */
 public sealed interface ReplicaCommand {
 
   /** See {@link io.milena.replication.Replica#append}. */
@@ -31,20 +34,20 @@ public sealed interface ReplicaCommand {
   record DeleteRecords(long offset, CompletableFuture<Long> reply) implements ReplicaCommand {}
 
   /**
-   * The metadata group granted leadership to this node, or changed the replicas under it.
+   * The metadata quorum made this node the leader, or changed the assignment or ISR while it leads.
    *
-   * @param replicas assigned node ids
-   * @param inSyncReplicas node ids, this node's among them
-   * @param minInSyncReplicas how many there must be, as of the same image
+   * @param replicas the assigned node IDs
+   * @param inSyncReplicas the node IDs of the ISR, including this node
+   * @param minInSyncReplicas the minimum ISR size from the same metadata image
    */
   record Lead(
       int leaderEpoch, List<Integer> replicas, List<Integer> inSyncReplicas, int minInSyncReplicas)
       implements ReplicaCommand {}
 
   /**
-   * The metadata group granted leadership to another node.
+   * The metadata quorum made another node the leader.
    *
-   * @param leaderId that node
+   * @param leaderId the ID of that node
    */
   record Follow(int leaderEpoch, int leaderId) implements ReplicaCommand {}
 
@@ -77,56 +80,57 @@ public sealed interface ReplicaCommand {
   /** See {@link io.milena.replication.LeaderProgress#review}. */
   record Review(long lagMaxNanos) implements ReplicaCommand {}
 
-  /** Nobody leads the partition in this epoch, or this node is no replica of it. */
+  /** The partition has no leader in this epoch, or this node is not one of its replicas. */
   record StepDown(int leaderEpoch) implements ReplicaCommand {}
 
-  /** The node is cut off from the others: see {@link ReplicaCore#refuseWaiting}. */
+  /** The node is isolated from the cluster; see {@link ReplicaCore#refuseWaiting}. */
   record CutOff() implements ReplicaCommand {}
 
   /** The topic's configuration changed. */
   record Reconfigure(ReplicaConfig config) implements ReplicaCommand {}
 
-  /** Time to apply retention, expire producers and the like. */
+  /** Triggers periodic maintenance, such as retention and producer expiration. */
   record Maintain() implements ReplicaCommand {}
 
-  /** A flush that the actor started has ended. */
+  /** A flush that the actor started has completed. */
   record Flushed(PartitionLog.PendingFlush flush) implements ReplicaCommand {}
 
   /**
-   * A flush that the actor started failed: what is on disk is unknown, so the replica goes offline.
+   * A flush failed. Unless the cause is a resource shortage, the state on disk is unknown and the
+   * replica goes offline.
    */
   record FlushFailed(Throwable failure) implements ReplicaCommand {}
 
-  /** A flush is due by {@code flush.ms}. */
+  /** A flush is due according to {@code flush.ms}. */
   record FlushDue() implements ReplicaCommand {}
 
-  /** Time to try again a flush that a full disk prevented. */
+  /** Retries a flush that failed because the disk was full. */
   record RetryFlush() implements ReplicaCommand {}
 
-  /** Files of old segments have waited for {@code file.delete.delay.ms}. */
+  /** Deletes the files of removed segments whose {@code file.delete.delay.ms} has elapsed. */
   record RemoveFiles() implements ReplicaCommand {}
 
-  /** A closed actor has answered what was still on its way to it. */
+  /** Stops a closed actor after it has rejected the commands that were in flight. */
   record Stop() implements ReplicaCommand {}
 
-  /** Waiting acknowledgements may have run out of time. */
+  /** Times out the pending appends whose deadline has passed. */
   record ExpireWaiting() implements ReplicaCommand {}
 
   /**
-   * Runs a change of the segment list (the last step of a compaction) on the actor, the only
-   * writer.
+   * Runs a change to the log, such as the segment swap of a compaction, on the actor.
    *
-   * @param change what to do with the log
+   * @param change the change to apply
    */
   record ChangeLog(LogChange change, CompletableFuture<Void> done) implements ReplicaCommand {}
 
-  /** Ends the actor: flushes and closes the log. */
+  /** Flushes and closes the log, and stops the actor. */
   record Close(CompletableFuture<Void> done) implements ReplicaCommand {}
 
   /**
-   * Ends the actor: the topic was deleted.
+   * Stops the actor because the replica was deleted.
    *
-   * @param released gets the log, whose directory is to be removed; empty where no actor has it
+   * @param released completes with the log whose directory must be removed, or with empty if no
+   *     actor had it open
    */
   record Delete(CompletableFuture<Optional<PartitionLog>> released) implements ReplicaCommand {}
 }

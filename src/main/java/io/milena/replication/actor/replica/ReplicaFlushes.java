@@ -8,15 +8,15 @@ import java.time.Duration;
 import java.util.concurrent.Executor;
 
 /**
- * The flushes of one replica, at most one at a time: what is wanted while one runs shares the next
- * (group commit). The part of a {@link ReplicaActor} that knows when its log goes to disk.
+ * Schedules the flushes of a {@link ReplicaActor}. At most one flush runs at a time, and the
+ * requests that arrive during it share the next one (group commit).
  */
 final class ReplicaFlushes {
 
-  /** {@code flush.ms} where it is not set. */
+  /** The value of {@code flush.ms} if it is not set. */
   private static final long NEVER_MS = Long.MAX_VALUE;
 
-  /** How long after a flush that a full disk prevented the next one is tried. */
+  /** The delay before retrying a flush that failed because the disk was full. */
   private static final Duration RETRY = Duration.ofSeconds(1);
 
   private final PartitionLog log;
@@ -36,16 +36,17 @@ final class ReplicaFlushes {
     return running;
   }
 
-  /** Whether one was wanted while one ran. */
+  /** Returns whether another flush was requested while one was running. */
   boolean isWanted() {
     return wanted;
   }
 
   /**
-   * Brings everything below an offset to disk, or whatever there is once the flush that runs has
-   * ended. {@link ReplicaCommand.Flushed} or {@link ReplicaCommand.FlushFailed} follows.
+   * Flushes the records below an offset. If a flush is running, this only requests another one
+   * after it. The actor receives {@link ReplicaCommand.Flushed} or {@link
+   * ReplicaCommand.FlushFailed}.
    *
-   * @param threads runs it
+   * @param threads the executor that runs the flush
    */
   void want(long upToOffset, Executor threads) {
     if (running) {
@@ -72,8 +73,8 @@ final class ReplicaFlushes {
   }
 
   /**
-   * A segment that is complete goes to disk in the background, as in Kafka: a crash leaves only the
-   * active one to be checked, and its indexes leave the heap.
+   * Flushes sealed segments in the background, as Kafka does. Recovery then only has to scan the
+   * active segment, and the sealed segments' indexes can leave the heap.
    */
   void wantSealed(Executor threads) {
     if (!running
@@ -89,10 +90,10 @@ final class ReplicaFlushes {
   }
 
   /**
-   * Tries again where only space was missing.
+   * Schedules a retry if the flush failed because of a resource shortage.
    *
-   * @throws RuntimeException where more has failed: after a failed fsync the kernel may have
-   *     dropped the pages, and what is on disk is not known any more
+   * @throws RuntimeException for any other failure; after a failed fsync, the kernel may have
+   *     dropped the pages, and the state on disk is unknown
    */
   void onFailed(Throwable cause) {
     running = false;
@@ -104,8 +105,8 @@ final class ReplicaFlushes {
   }
 
   /**
-   * An index or the epochs found no space; the records were not forced yet, or have been. Whoever
-   * waits for a flush goes on waiting, for as long as it said.
+   * Schedules a retry after an index or the epoch checkpoint could not be written to a full disk.
+   * The records' own fsync has not failed, so pending appends keep waiting until their timeouts.
    */
   private void retryLater(LogFailedException failure) {
     if (failure.kind() != LogFailedException.Kind.SHORTAGE) {
@@ -115,7 +116,7 @@ final class ReplicaFlushes {
         ReplicaCommand.RetryFlush.class, new ReplicaCommand.RetryFlush(), RETRY);
   }
 
-  /** Follows {@code flush.ms}. */
+  /** Schedules periodic flushes according to {@code flush.ms}. */
   void schedule(long flushMs) {
     if (flushMs == NEVER_MS) {
       timers.cancel(ReplicaCommand.FlushDue.class);

@@ -35,15 +35,16 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A replica as the rest of the node holds it: there as soon as the image names it, while its log is
- * still being opened. Commands that come before the actor are parked in order, up to {@link
- * #PARKED_MAX}; past that appends are refused with a retriable error.
+ * The handle through which the rest of the node uses a replica. It exists as soon as the metadata
+ * image assigns the replica, while the log is still being opened. Commands that arrive before the
+ * actor starts are queued in order, up to {@link #PARKED_MAX}. Further appends are rejected with a
+ * retriable error.
  */
 public final class ReplicaHandle implements Replica {
 
   /**
-   * One in-flight request of some hundred producers each; a log opens in milliseconds unless it
-   * must be recovered.
+   * Enough for one in-flight request from each of several hundred producers. A log opens within
+   * milliseconds unless it needs recovery.
    */
   static final int PARKED_MAX = 1_024;
 
@@ -53,7 +54,7 @@ public final class ReplicaHandle implements Replica {
   private final ServedLoad served = new ServedLoad();
   private final CompletableFuture<Void> opened = new CompletableFuture<>();
 
-  /** Null until the first: most replicas never have one. */
+  /** Created lazily, because most replicas never have a listener. */
   private volatile @Nullable Set<Runnable> listeners;
 
   private volatile ReplicaView view = EmptyViews.OPENING;
@@ -63,17 +64,17 @@ public final class ReplicaHandle implements Replica {
   private @Nullable ArrayDeque<ReplicaCommand> parked = new ArrayDeque<>(0);
 
   /**
-   * What the checkpoint files say about a replica.
+   * The checkpointed offsets of a replica.
    *
-   * @param recoveryPoint everything below is on disk
-   * @param logStartOffset first readable offset
-   * @param highWatermark exclusive
+   * @param recoveryPoint the offset below which all records are flushed
+   * @param logStartOffset the first readable offset
+   * @param highWatermark the high watermark (exclusive)
    */
   public record Offsets(long recoveryPoint, long logStartOffset, long highWatermark) {}
 
   private final Supplier<Offsets> atStart;
 
-  /** What to keep saying of a log that has failed, or could not be opened; null before that. */
+  /** The offsets to keep checkpointing after the log has failed or could not be opened, or null. */
   private volatile @Nullable Offsets lastOffsets;
 
   private volatile boolean hasLog;
@@ -81,17 +82,19 @@ public final class ReplicaHandle implements Replica {
   private volatile boolean othersSuffice;
   private volatile boolean withoutSpace;
 
-  /** Where its log lies, or is known to have lain; null before it is opened for the first time. */
+  /** The current or last known directory of the log, or null if it is not known yet. */
   private volatile @Nullable LogDirectory directory;
 
-  /** Where its log is just being moved. */
+  /** The directory to which the log is being moved, or null. */
   private volatile @Nullable LogDirectory movingTo;
 
   private @Nullable ReplicaCommand assigned;
 
   /**
-   * @param atStart what the checkpoint files said when the node started; asked until the log is
-   *     open
+   * Creates a handle for a replica whose log is not open yet.
+   *
+   * @param atStart supplies the offsets that were checkpointed at startup, which are used until the
+   *     log is open
    */
   public ReplicaHandle(
       TopicPartition partition, Uuid topicId, int replicaSetId, Supplier<Offsets> atStart) {
@@ -116,12 +119,12 @@ public final class ReplicaHandle implements Replica {
     return topicId;
   }
 
-  /** True once the log is open and an actor owns it. */
+  /** Returns whether the log is open and owned by an actor. */
   public boolean isAttached() {
     return actor != null;
   }
 
-  /** What the checkpoint files should say now. Any thread. */
+  /** Returns the offsets to checkpoint. This method is thread-safe. */
   public Offsets offsets() {
     ReplicaView current = view;
     if (hasLog && current.role() != ReplicaRole.OFFLINE) {
@@ -132,22 +135,22 @@ public final class ReplicaHandle implements Replica {
     return last == null ? atStart.get() : last;
   }
 
-  /** Whether its log was open, now or before it failed. */
+  /** Returns whether the log has ever been open, even if it has failed since. */
   public boolean hasHadLog() {
     return hasLog;
   }
 
-  /** The newest configuration; null before the first. */
+  /** Returns the latest configuration, or null if none has been set. */
   public @Nullable ReplicaConfig config() {
     return config;
   }
 
-  /** Notes it for {@link #config()}; the actor is told by a command. */
+  /** Sets {@link #config()}. The caller must notify the actor with a separate command. */
   public void config(ReplicaConfig newConfig) {
     config = newConfig;
   }
 
-  /** Tells what the replica is from now on, unless it was told just that before. Image thread. */
+  /** Sends the replica its role if that has changed. Must be called on the image thread. */
   public void assign(ReplicaCommand role) {
     if (!role.equals(assigned)) {
       assigned = role;
@@ -155,12 +158,15 @@ public final class ReplicaHandle implements Replica {
     }
   }
 
-  /** Whether other nodes have replicas of the partition. */
+  /** Returns whether other nodes have replicas of the partition. */
   public boolean hasOthers() {
     return hasOthers;
   }
 
-  /** Whether a replica that failed so comes back by itself, with a copy from another node. */
+  /**
+   * Returns whether the replica can recover from a failure automatically by copying from another
+   * node.
+   */
   public boolean isRepairable(Throwable failure) {
     return hasOthers && failure instanceof LogFailedException log && log.isRepairable();
   }
@@ -170,37 +176,37 @@ public final class ReplicaHandle implements Replica {
     hasOthers = others;
   }
 
-  /** Whether producers could do without this replica. */
+  /** Sets whether the other replicas satisfy {@code min.insync.replicas} without this one. */
   public void othersSuffice(boolean suffice) {
     othersSuffice = suffice;
   }
 
-  /** The replica set that the partition is in now. */
+  /** Returns the ID of the partition's current replica set. */
   public int replicaSetId() {
     return replicaSetId;
   }
 
-  /** The log directory that its log lies in; null while that is not known. */
+  /** Returns the log directory that holds the log, or null if it is not known yet. */
   public @Nullable LogDirectory directory() {
     return directory;
   }
 
-  /** Its log lies there from now on. */
+  /** Sets the log directory that holds the log. */
   public void directory(LogDirectory newDirectory) {
     directory = newDirectory;
   }
 
-  /** The log directory that its log is about to go on in; null when it is not about to move. */
+  /** Returns the log directory to which the log is about to switch, or null if there is none. */
   public @Nullable LogDirectory movingTo() {
     return movingTo;
   }
 
-  /** A move begins; null once it has ended. */
+  /** Sets the destination of a move, or null when the move has ended. */
   public void movingTo(@Nullable LogDirectory newDirectory) {
     movingTo = newDirectory;
   }
 
-  /** The partition is in another set from now on. */
+  /** Sets the ID of the partition's replica set. */
   public void replicaSetId(int newSetId) {
     replicaSetId = newSetId;
   }
@@ -243,7 +249,8 @@ public final class ReplicaHandle implements Replica {
       } else {
         reply.complete(
             new AppendOutcome.Rejected(
-                Errors.NOT_LEADER_OR_FOLLOWER, partition + " cannot take appends now: retry"));
+                Errors.NOT_LEADER_OR_FOLLOWER,
+                partition + " cannot accept appends at the moment: retry"));
       }
     }
     return reply;
@@ -266,8 +273,8 @@ public final class ReplicaHandle implements Replica {
 
   @Override
   public void onFollowerPosition(FollowerPosition position) {
-    // A view can be seen before attach() has ended, and a follower of an idle partition says where
-    // it stands only once: parked then. After detach() nobody leads here.
+    // Queue the position if necessary: a view is visible before attach() returns, and the follower
+    // of an idle partition reports only once. After detach(), this node is not the leader.
     tell(new ReplicaCommand.FollowerFetched(position));
   }
 
@@ -330,7 +337,7 @@ public final class ReplicaHandle implements Replica {
     return withoutSpace;
   }
 
-  /** The actor's to say. */
+  /** Called only by the actor. */
   void withoutSpace(boolean now) {
     withoutSpace = now;
   }
@@ -358,7 +365,10 @@ public final class ReplicaHandle implements Replica {
     }
   }
 
-  /** Sends a command to the actor, or parks it; false when it cannot be parked. */
+  /**
+   * Sends a command to the actor, or queues it until the actor starts. Returns false if neither
+   * works.
+   */
   public boolean tell(ReplicaCommand command) {
     ActorRef<ReplicaCommand> target = actor;
     if (target != null) {
@@ -369,15 +379,16 @@ public final class ReplicaHandle implements Replica {
   }
 
   /**
-   * Runs something on the replica's actor and waits: actors answer, also while they end.
+   * Runs a change on the replica's actor and waits for it. An actor replies even while it is
+   * stopping.
    *
-   * @throws IOException when the replica is not here any more, or the change failed, which takes it
-   *     offline
+   * @throws IOException if the replica is no longer on this node, or if the change failed, which
+   *     takes the replica offline
    */
   public void onActor(Consumer<PartitionLog> change) throws IOException, InterruptedException {
     CompletableFuture<Void> done = new CompletableFuture<>();
     if (!tell(new ReplicaCommand.ChangeLog(change::accept, done))) {
-      throw new IOException(partition + " is not on this node any more");
+      throw new IOException(partition + " is no longer on this node");
     }
     try {
       done.get();
@@ -408,7 +419,7 @@ public final class ReplicaHandle implements Replica {
     return true;
   }
 
-  /** Whether somebody waits for the answer. */
+  /** Returns whether the sender of a command waits for a reply. */
   private static boolean isAsked(ReplicaCommand command) {
     return command instanceof ReplicaCommand.Append
         || command instanceof ReplicaCommand.DeleteRecords
@@ -420,8 +431,8 @@ public final class ReplicaHandle implements Replica {
   }
 
   /**
-   * The log cannot be opened at the moment, but will be tried again: who asks something is refused,
-   * what else comes is parked.
+   * Marks the replica as offline until opening its log is retried. Commands that expect a reply are
+   * rejected, and the others are queued.
    */
   public void failForNow() {
     List<ReplicaCommand> refused = new ArrayList<>();
@@ -435,12 +446,15 @@ public final class ReplicaHandle implements Replica {
     opened.complete(null);
   }
 
-  /** Says where the recovery point can be read; before the actor publishes its first view. */
+  /**
+   * Sets the source of the recovery point. Must be called before the actor publishes its first
+   * view.
+   */
   public void recoveryPoint(LongSupplier newRecoveryPoint) {
     recoveryPoint = newRecoveryPoint;
   }
 
-  /** The log is open and this actor owns it: parked commands reach it first. */
+  /** Attaches the actor that owns the open log, and delivers the queued commands to it first. */
   public synchronized void attach(ActorRef<ReplicaCommand> ref) {
     ArrayDeque<ReplicaCommand> waiting = parked;
     parked = null;
@@ -452,8 +466,8 @@ public final class ReplicaHandle implements Replica {
   }
 
   /**
-   * The actor takes no more commands; what is told from now on is refused here. Commands that were
-   * on their way when this was called still reach it.
+   * Detaches the actor, so that this handle rejects further commands. Commands that are already in
+   * flight still reach the actor.
    */
   synchronized void detach(ActorRef<ReplicaCommand> ref) {
     if (ref.equals(actor)) {
@@ -463,8 +477,8 @@ public final class ReplicaHandle implements Replica {
   }
 
   /**
-   * The log failed, and is going to be opened once more: what is told from now on reaches the next
-   * actor, and who asks something meanwhile is refused. Image thread.
+   * Prepares to reopen a failed log. Commands that expect a reply are rejected in the meantime, and
+   * the others are queued for the next actor. Must be called on the image thread.
    */
   public void reopen() {
     ActorRef<ReplicaCommand> former;
@@ -479,7 +493,7 @@ public final class ReplicaHandle implements Replica {
     }
   }
 
-  /** The log could not be opened: everything parked, and everything to come, is refused. */
+  /** Marks the log as failed to open, and rejects all queued and future commands. */
   public void fail() {
     ArrayDeque<ReplicaCommand> waiting;
     synchronized (this) {
@@ -494,7 +508,7 @@ public final class ReplicaHandle implements Replica {
   }
 
   static void refuse(ReplicaCommand command, TopicPartition partition) {
-    String message = "the log of " + partition + " is offline: see the node's log for its failure";
+    String message = "the log of " + partition + " is offline: see the node's log for the cause";
     switch (command) {
       case ReplicaCommand.Append append ->
           append.reply().complete(new AppendOutcome.Rejected(Errors.KAFKA_STORAGE_ERROR, message));
@@ -503,7 +517,7 @@ public final class ReplicaHandle implements Replica {
       case ReplicaCommand.ChangeLog change ->
           change.done().completeExceptionally(Errors.KAFKA_STORAGE_ERROR.exception(message));
       case ReplicaCommand.Close close ->
-          // It has not been brought to disk: the next start has to check it.
+          // The log was not flushed, so the next startup must recover it.
           close.done().completeExceptionally(Errors.KAFKA_STORAGE_ERROR.exception(message));
       case ReplicaCommand.Delete delete -> delete.released().complete(Optional.empty());
       case ReplicaCommand.TellWaitsFor(var reply) -> reply.complete(List.of());
@@ -535,8 +549,8 @@ public final class ReplicaHandle implements Replica {
   }
 
   /**
-   * Makes a view visible and tells whoever listens. Only the replica's actor (or, before there is
-   * one, its opener) calls it.
+   * Publishes a view and notifies the listeners. Only the replica's actor calls this, or the opener
+   * before there is an actor.
    */
   void publish(ReplicaView next) {
     if (next.role() == ReplicaRole.OFFLINE) {

@@ -1,6 +1,6 @@
 /**
- * One persistent actor for each partition replica, the only writer of its segment files. For the
- * package above alone: all others know a {@link io.milena.replication.Replica}.
+ * The long-lived actor of each partition replica, which is the only writer of its segment files.
+ * Only the parent package uses this package; all others use {@link io.milena.replication.Replica}.
  */
 @NullMarked
 package io.milena.replication.actor.replica;
