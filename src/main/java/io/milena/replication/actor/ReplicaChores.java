@@ -68,7 +68,7 @@ final class ReplicaChores {
     for (LogDirectory directory : directories.usable()) {
       if (isWritten && !directories.check(directory)) {
         continue; // The directory has failed. It was probed because no checkpoint write has tested
-                  // it.
+        // it.
       }
       try {
         if (mayHaveChanged(directory)) {

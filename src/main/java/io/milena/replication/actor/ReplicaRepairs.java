@@ -128,7 +128,7 @@ final class ReplicaRepairs {
         throw LogFailedException.lostRecords(log.directory(), what, log.logEndOffset());
       }
       return; // Only unflushed records were lost, in a machine crash that the node's registration
-              // reports.
+      // reports.
     }
     LOG.error(
         "Partition {} has lost records: {}. Its files were deleted, or the disk lost them. If you"

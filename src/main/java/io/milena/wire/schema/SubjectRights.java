@@ -133,7 +133,7 @@ public final class SubjectRights {
             : caller.allows(operation, ResourceType.TOPIC, name.substring(0, hyphen));
     return ((isAllowed && isRecordName(name.substring(hyphen + 1), subject, operation, sent))
             || isAllowedByHyphenatedName(operation, subject, sent))
-        && !isDenied(operation, name);
+        && !isDenied(operation, name, hyphen < 0);
   }
 
   /**
@@ -169,17 +169,23 @@ public final class SubjectRights {
     };
   }
 
-  private boolean isDenied(AclOperation operation, String topic) {
-    return caller
-                .authorizer()
-                .explain(
-                    caller.principal(),
-                    caller.clientAddress().getAddress(),
-                    operation,
-                    ResourceType.TOPIC,
-                    topic)
-            instanceof Decision.ByRule rule
-        && !rule.isAllowed();
+  /**
+   * A plugin does not distinguish a DENY from a missing rule. For a shared subject, which no other
+   * topic's permissions protect, each of its denials therefore counts.
+   */
+  private boolean isDenied(AclOperation operation, String topic, boolean isShared) {
+    Decision decision =
+        caller
+            .authorizer()
+            .explain(
+                caller.principal(),
+                caller.clientAddress().getAddress(),
+                operation,
+                ResourceType.TOPIC,
+                topic);
+    return !decision.isAllowed()
+        && (decision instanceof Decision.ByRule
+            || (isShared && decision instanceof Decision.ByPlugin));
   }
 
   /** The schemas must carry the name, or else subjects with free-form names would be exposed. */
