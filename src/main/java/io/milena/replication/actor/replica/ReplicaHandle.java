@@ -424,6 +424,7 @@ public final class ReplicaHandle implements Replica {
     return command instanceof ReplicaCommand.Append
         || command instanceof ReplicaCommand.DeleteRecords
         || command instanceof ReplicaCommand.TellProducers
+        || command instanceof ReplicaCommand.TellWaitsFor
         || command instanceof ReplicaCommand.ExpectTransaction
         || command instanceof ReplicaCommand.LeaderAnswered
         || command instanceof ReplicaCommand.ChangeLog
