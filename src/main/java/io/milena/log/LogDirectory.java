@@ -277,6 +277,16 @@ public final class LogDirectory implements AutoCloseable {
     return rename(partition, LogFiles.uniqueName(partition, LogFiles.STRAY_DIRECTORY));
   }
 
+  /** Creates an empty copy of a log, so that the next startup moves the log to this directory. */
+  public void markPendingMove(TopicPartition partition) {
+    try {
+      Files.createDirectory(
+          path.resolve(LogFiles.uniqueName(partition, LogFiles.FUTURE_DIRECTORY)));
+    } catch (IOException e) {
+      throw LogFailedException.of(path, "recording a pending move", e);
+    }
+  }
+
   /** Lists the directories of the quarantined logs. */
   public List<Path> quarantined() {
     try {

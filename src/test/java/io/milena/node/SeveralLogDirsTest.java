@@ -185,6 +185,28 @@ class SeveralLogDirsTest {
   }
 
   @Test
+  void runningAndQueuedMovesResumeAfterACleanShutdown() throws Exception {
+    Map<String, String> throttled =
+        Map.of("log.dirs", one + "," + two, "replica.alter.log.dirs.io.max.bytes.per.second", "1");
+    try (TestNode node = TestNode.start(data, throttled);
+        Admin admin = node.admin()) {
+      create(admin, "t");
+      write(node, "t", 4_000);
+      for (int partition = 0; partition < PARTITIONS; partition++) {
+        TopicPartitionReplica replica = new TopicPartitionReplica("t", partition, NODE);
+        admin.alterReplicaLogDirs(Map.of(replica, two.toString())).all().get();
+      }
+      assertThat(placement(admin, "t")).containsValue(one.toString());
+    }
+    try (TestNode node = start();
+        Admin admin = node.admin()) {
+      Await.until(
+          () -> !placement(admin, "t").containsValue(one.toString()), "all logs have moved");
+      assertThat(read(node, new TopicPartition("t", 0))).isEqualTo(expected(0, 4_000));
+    }
+  }
+
+  @Test
   void movesToWhereNobodyCanGoAreRefused() throws Exception {
     try (TestNode node = start();
         Admin admin = node.admin()) {

@@ -161,22 +161,33 @@ final class LogMoves {
     return all;
   }
 
-  /**
-   * Stops all moves. The next startup deletes any remaining partial copies and restarts their
-   * moves.
-   */
+  /** Stops all moves, and marks the unfinished ones so that the next startup restarts them. */
   void stop() {
     Thread running;
+    List<Move> interrupted;
     synchronized (this) {
       stopped = true;
+      interrupted = List.copyOf(moves.values());
       moves.values().forEach(move -> move.pace.stop());
       running = thread;
     }
     if (running != null) {
       try {
         running.join(STOP_TIMEOUT_MS);
-      } catch (InterruptedException interrupted) {
+      } catch (InterruptedException _) {
         Thread.currentThread().interrupt();
+      }
+    }
+    for (Move move : interrupted) {
+      try {
+        if (!move.target.equals(move.handle.directory())) {
+          move.target.markPendingMove(move.handle.partition());
+        }
+      } catch (LogFailedException failure) {
+        LOG.warn(
+            "The move of {} will not resume after the restart: {}",
+            move.handle.partition(),
+            failure.getMessage());
       }
     }
   }
