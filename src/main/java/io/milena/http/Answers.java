@@ -16,10 +16,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** Answers, and the JSON they are made of. */
+/** Factory methods for HTTP responses and their JSON bodies. */
 public final class Answers {
 
-  /** Reads and writes every JSON of the port. */
+  /** The object mapper for all JSON of the HTTP port. */
   public static final ObjectMapper JSON =
       JsonMapper.builder().enable(JsonWriteFeature.COMBINE_UNICODE_SURROGATES_IN_UTF8).build();
 
@@ -29,19 +29,19 @@ public final class Answers {
     return JSON.createObjectNode();
   }
 
-  /** {@code application/json} with a status. */
+  /** Returns an {@code application/json} response. */
   public static HttpResponse json(int status, JsonNode body) {
     return json(status, ContentTypes.APPLICATION_JSON, body);
   }
 
-  /** JSON under a content type of its own. */
+  /** Returns a JSON response with the given content type. */
   public static HttpResponse json(int status, ContentType type, JsonNode body) {
     return HttpResponse.create()
         .withStatus(status)
         .withEntity(HttpEntities.create(type, bytes(body)));
   }
 
-  /** A JSON value as UTF-8. */
+  /** Serializes a JSON value as UTF-8. */
   public static byte[] bytes(JsonNode body) {
     try {
       return JSON.writeValueAsBytes(body);
@@ -50,7 +50,7 @@ public final class Answers {
     }
   }
 
-  /** A line of text. */
+  /** Returns a response with one line of plain text. */
   public static HttpResponse text(int status, String line) {
     return HttpResponse.create()
         .withStatus(status)
@@ -59,17 +59,17 @@ public final class Answers {
                 ContentTypes.TEXT_PLAIN_UTF8, (line + "\n").getBytes(StandardCharsets.UTF_8)));
   }
 
-  /** What an error says, in the shape of the REST Proxy APIs. */
+  /** Returns the JSON of an error in the REST Proxy format. */
   public static ObjectNode object(HttpFailure failure) {
     return object().put("error_code", failure.code()).put("message", failure.getMessage());
   }
 
-  /** An error, in the shape of the REST Proxy APIs. */
+  /** Returns an error response in the REST Proxy format. */
   public static HttpResponse error(HttpFailure failure) {
     return error(failure, ContentTypes.APPLICATION_JSON);
   }
 
-  /** The same under a content type of its own. */
+  /** Returns an error response with the given content type. */
   public static HttpResponse error(HttpFailure failure, ContentType type) {
     HttpResponse response = json(failure.status(), type, object(failure));
     return failure.retryAfterSeconds() > 0
@@ -78,7 +78,7 @@ public final class Answers {
         : response;
   }
 
-  /** The same answer, after which its connection is closed; as it is where that is so anyway. */
+  /** Adds {@code Connection: close}, unless the response already controls the connection. */
   public static HttpResponse last(HttpResponse response) {
     return response.status().intValue() == 101
             || EndlessAnswer.of(response).isPresent()

@@ -14,29 +14,31 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Bodies of requests, read as a whole. Those that have no answer yet share {@value #BUDGET_BYTES}
- * bytes, or half of a smaller heap, with the records and trees that were made of them; whoever
- * comes when they are used up is told to come again. Requests that keep more than {@value
- * #SMALL_BYTES} bytes get three quarters only, so that there is always room for small ones.
+ * Reads request bodies into memory. The bodies of in-flight requests, and the records and JSON
+ * trees parsed from them, share a budget of {@value #BUDGET_BYTES} bytes or half of the heap,
+ * whichever is smaller. When it is exhausted, requests fail with 503. Requests that hold more than
+ * {@value #SMALL_BYTES} bytes may use only three quarters of it, so that small requests always fit.
  */
 public final class Bodies {
 
-  /** One body. */
+  /** The maximum size of a body. */
   public static final int BODY_BYTES_MAX = 16 * 1024 * 1024;
 
-  /** One that is read into a tree: it has settings, never records. */
+  /** The maximum size of a body that is parsed into a tree. These contain settings, not records. */
   static final int TREE_BODY_BYTES_MAX = 1024 * 1024;
 
   private static final long BUDGET_BYTES = 128L * 1024 * 1024;
   private static final long SMALL_BYTES = 1024 * 1024;
 
-  /** What a byte of a large body takes until it is answered, with the records that it becomes. */
+  /**
+   * The memory used per byte of a large body, including its records, until the response is sent.
+   */
   private static final int LARGE_BYTES_PER_BYTE = 4;
 
-  /** What a byte of JSON becomes in a tree, at most: <code>{"":0}</code> takes some 200. */
+  /** The maximum memory per byte of JSON in a tree: <code>{"":0}</code> takes about 200 bytes. */
   private static final int TREE_BYTES_PER_BYTE = 30;
 
-  /** In each such time some of a body has to come. */
+  /** The interval within which the upload of a body must make progress. */
   private static final Duration PROGRESS = Duration.ofSeconds(10);
 
   private final long budgetBytes;
@@ -56,20 +58,20 @@ public final class Bodies {
     return budgetBytes / 4 * 3;
   }
 
-  /** What one request has of the budget. */
+  /** One request's share of the memory budget. */
   final class Share {
-    /** What it has said. */
+    /** The size that the request has reported. */
     private long size;
 
-    /** What it has of the budget: more while that is reserved. */
+    /** The bytes taken from the budget, which exceed the size while there is a reservation. */
     private long bytes;
 
     private long reserved;
     private boolean released;
 
     /**
-     * Has what a large body will take from its beginning on: of several that come at once, those
-     * that fit are taken. If each took more as it went on, all of them could fail together.
+     * Reserves the memory for a large body up front, so that concurrent bodies that fit succeed. If
+     * each grew incrementally, all of them could fail together.
      */
     synchronized void reserve(long bodyBytes) {
       if (bodyBytes > SMALL_BYTES) {
@@ -79,13 +81,13 @@ public final class Bodies {
     }
 
     /**
-     * Has this much from now on.
+     * Sets the size of this share.
      *
-     * @throws HttpFailure 503 when there is not as much left, 413 when there never is
+     * @throws HttpFailure 503 if too little memory is free, 413 if the size can never fit
      */
     synchronized void resize(long wanted) {
       if (released) {
-        return; // Of a stream that has been cut off, and still has something to say.
+        return; // A late update from an aborted stream.
       }
       long most = wanted > SMALL_BYTES ? largeBudgetBytes() : budgetBytes;
       if (wanted > most) {
@@ -97,18 +99,18 @@ public final class Bodies {
       if (used.addAndGet(more) > most && more > 0) {
         used.addAndGet(-more);
         throw new HttpFailure(
-            503, 503, "too many large bodies are under way: send it again in a second");
+            503, 503, "too many large request bodies are in flight: send it again in a second");
       }
       bytes = taken;
       size = wanted;
     }
 
-    /** The same for so much besides what it has. */
+    /** Increases the size of this share. */
     synchronized void add(long more) {
       resize(size + more);
     }
 
-    /** Has nothing any more, whatever it is told. Any thread. */
+    /** Releases this share and ignores later updates. May be called from any thread. */
     synchronized void release() {
       reserved = 0;
       resize(0);
@@ -117,8 +119,8 @@ public final class Bodies {
   }
 
   /**
-   * Refuses a body that is said to be something else than JSON: a web page may send those anywhere
-   * without asking. One of which nothing is said is taken.
+   * Rejects a body whose content type is not JSON, because web pages can send such bodies to any
+   * origin without a CORS preflight. A body without a content type is accepted.
    */
   public static void requireJson(Exchange exchange) {
     RequestEntity entity = exchange.request().entity();
@@ -132,7 +134,7 @@ public final class Bodies {
     }
   }
 
-  /** A JSON object with the fields that its resource has; an empty body is an empty one. */
+  /** Reads a JSON object and validates its fields. An empty body is an empty object. */
   public CompletionStage<JsonNode> json(Exchange exchange) {
     return object(exchange)
         .thenApply(body -> {
@@ -141,7 +143,7 @@ public final class Bodies {
         });
   }
 
-  /** A JSON object with any fields: for clients of other releases than the resource is of. */
+  /** Reads a JSON object without validating its fields, to support clients of other versions. */
   public CompletionStage<JsonNode> object(Exchange exchange) {
     requireJson(exchange);
     return read(exchange, TREE_BODY_BYTES_MAX)
@@ -168,14 +170,14 @@ public final class Bodies {
     }
   }
 
-  /** For a body that is not read as a whole. */
+  /** Returns the memory accounting for a streamed body. */
   public StreamedBody streamed() {
     return new StreamedBody(new Share());
   }
 
   /**
-   * A whole body. To be called by a handler before it returns; what follows runs within the
-   * connection.
+   * Reads a whole body. A handler must call this before it returns. Dependent stages run inside the
+   * connection's stream.
    */
   public CompletionStage<Body> read(Exchange exchange) {
     return read(exchange, BODY_BYTES_MAX);
@@ -186,7 +188,7 @@ public final class Bodies {
     long expected = entity.getContentLengthOption().orElse(0);
     if (expected > maxBytes) {
       throw new HttpFailure(
-          413, 413, "the body has %d bytes: at most %d are taken".formatted(expected, maxBytes));
+          413, 413, "the body has %d bytes: the maximum is %d".formatted(expected, maxBytes));
     }
     Share share = new Share();
     share.reserve(expected);
@@ -202,7 +204,7 @@ public final class Bodies {
                   new Collected((int) expected, maxBytes, progress, share),
                   exchange.materializer());
     }
-    // Of a body that is still coming when its request has been refused, too.
+    // This also covers a body that is still arriving after its request was rejected.
     var _ =
         CompletableFuture.allOf(whole.handle((_, _) -> null), exchange.answered())
             .thenRun(share::release);

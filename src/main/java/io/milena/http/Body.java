@@ -1,9 +1,9 @@
 package io.milena.http;
 
-/** A body that has been read, and what its request keeps in memory until it is answered. */
+/** A request body, and the accounting of the memory that its request holds until the response. */
 public final class Body {
 
-  /** Records of one body. */
+  /** The maximum number of records in a body. */
   public static final int RECORDS_MAX = 50_000;
 
   private final byte[] bytes;
@@ -20,11 +20,10 @@ public final class Body {
   }
 
   /**
-   * Counts one more record that the body has become: many small ones take far more memory than the
-   * body did.
+   * Accounts for one parsed record. Many small records use far more memory than the body itself.
    *
-   * @param keptBytes that it takes until its request is answered, about
-   * @throws HttpFailure 413 when the body has too many, 503 when there is no memory left for it
+   * @param keptBytes the approximate memory that the record holds until the response is sent
+   * @throws HttpFailure 413 if the body has too many records, 503 if no memory is available
    */
   public void addRecord(long keptBytes) {
     records++;
@@ -38,7 +37,7 @@ public final class Body {
     keep(keptBytes);
   }
 
-  /** Counts what else is made of it. */
+  /** Accounts for other memory derived from the body. */
   void keep(long keptBytes) {
     share.add(keptBytes);
   }

@@ -6,12 +6,12 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 
-/** Somebody who uses the HTTP port. */
+/** A client of the HTTP port. */
 public record Client(
     KafkaPrincipal principal, InetSocketAddress clientAddress, Authorizer authorizer)
     implements Caller {
 
-  /** This node, for what it does for all clients together. */
+  /** This node itself, for operations that it performs on behalf of all clients. */
   static final Client NODE =
       new Client(
           KafkaPrincipal.ANONYMOUS,

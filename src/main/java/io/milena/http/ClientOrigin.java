@@ -8,25 +8,25 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The scheme and host by which a client reaches the port: those of its request, or what a proxy in
- * front says of them, in {@code Forwarded} (RFC 7239) or else in {@code X-Forwarded-Proto} and
- * {@code X-Forwarded-Host}. For links only: anybody can send these headers, and gets links back
- * that are made of them. What is neither a scheme nor a host in them is passed over.
+ * Determines the scheme and host through which a client reaches the port. They come from {@code
+ * Forwarded} (RFC 7239), else from {@code X-Forwarded-Proto} and {@code X-Forwarded-Host}, else
+ * from the request itself. Invalid values are ignored. Use the result only to build links, because
+ * any client can forge these headers.
  */
 final class ClientOrigin {
 
   private static final Pattern SCHEME = Pattern.compile("https?");
 
-  /** A name, an IPv4 address, or an IPv6 address in brackets; each with a port or without. */
+  /** A host name, an IPv4 address or a bracketed IPv6 address, with an optional port. */
   private static final Pattern HOST =
       Pattern.compile("(?:[A-Za-z0-9][A-Za-z0-9._-]{0,252}|\\[[0-9A-Fa-f:.]{2,45}])(?::\\d{1,5})?");
 
   private ClientOrigin() {}
 
   /**
-   * Such as {@code https://events.example}.
+   * Returns the origin, such as {@code https://events.example}.
    *
-   * @param ownScheme by which the request came, where no proxy says otherwise
+   * @param ownScheme the scheme of the connection, used unless a proxy specifies another
    */
   static String of(HttpRequest request, String ownScheme) {
     String scheme =
@@ -42,7 +42,7 @@ final class ClientOrigin {
     return scheme + "://" + host;
   }
 
-  /** The first of several proxies is the one that the client speaks to. */
+  /** Returns the value from the first proxy, which is the one that the client connects to. */
   private static Optional<String> said(HttpRequest request, String parameter, String header) {
     return header(request, "Forwarded")
         .flatMap(forwarded -> parameter(first(forwarded), parameter))

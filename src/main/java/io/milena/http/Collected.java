@@ -14,7 +14,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 
-/** Takes up the bytes of a body into one array; fails with the answer that the client gets. */
+/** A sink that collects a request body into one array, or fails with the error for the client. */
 final class Collected
     extends AbstractGraphStageWithMaterializedValue<
         SinkShape<ByteString>, CompletableFuture<byte[]>> {
@@ -22,12 +22,12 @@ final class Collected
   private static final Object PROGRESS_TIMER = "stalled";
   private static final Object TOTAL_TIMER = "too slow";
 
-  /** As much has to come each time, or the rest. */
+  /** The minimum number of bytes that must arrive in each interval until the body is complete. */
   private static final int PROGRESS_BYTES = 4 * 1024;
 
   private static final Duration TOTAL = Duration.ofMinutes(10);
 
-  /** A body that says its length is given so much at first, if it has as much. */
+  /** The initial buffer size for a body with a declared length, unless the body is smaller. */
   private static final int FIRST_BYTES = 256 * 1024;
 
   private final int expectedBytes;
@@ -37,10 +37,12 @@ final class Collected
   private final Inlet<ByteString> in = Inlet.create("Collected.in");
 
   /**
-   * @param expectedBytes that it is said to have; 0 when nothing is said
-   * @param maxBytes with more than that it fails
-   * @param progress after so much time with hardly a byte it fails
-   * @param share grows with the array
+   * Creates a sink.
+   *
+   * @param expectedBytes the declared length, or 0 if it is unknown
+   * @param maxBytes the maximum body size
+   * @param progress the interval within which the upload must make progress
+   * @param share the memory share, which grows with the array
    */
   Collected(int expectedBytes, int maxBytes, Duration progress, Bodies.Share share) {
     this.expectedBytes = expectedBytes;
@@ -112,17 +114,18 @@ final class Collected
             new HttpFailure(
                 408,
                 408,
-                "the body stalled after %d bytes: at least %d have to come every %d seconds"
+                "the body stalled after %d bytes: at least %d must arrive every %d seconds"
                     .formatted(count, PROGRESS_BYTES, progress.toSeconds())));
       }
       countBefore = count;
     }
 
-    /** The connection has ended before the body. */
+    /** Fails the result if the connection closed before the body was complete. */
     @Override
     public void postStop() {
       if (!whole.isDone()) {
-        whole.completeExceptionally(HttpFailure.badRequest("the connection ended in the body"));
+        whole.completeExceptionally(
+            HttpFailure.badRequest("the connection closed before the body was complete"));
       }
     }
 
@@ -131,9 +134,7 @@ final class Collected
       if (length > maxBytes - count) {
         fail(
             new HttpFailure(
-                413,
-                413,
-                "the body has more than the %d bytes that are taken".formatted(maxBytes)));
+                413, 413, "the body exceeds the maximum of %d bytes".formatted(maxBytes)));
         return;
       }
       if (count + length > bytes.length && !grow(count + length)) {
@@ -148,9 +149,9 @@ final class Collected
     }
 
     /**
-     * Makes room.
+     * Grows the buffer.
      *
-     * @return false when there is none, and it has failed
+     * @return false if no memory is available, in which case the stage has failed
      */
     private boolean grow(int least) {
       boolean isKnown = expectedBytes > 0;

@@ -17,35 +17,35 @@ import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 
 /**
- * An answer without an end. It takes the connection over from Akka HTTP, which keeps some 24 stages
- * (16 KiB) for each connection as long as it lives: too many where thousands are open and idle.
- * What is left are its source and a sink.
+ * An unbounded streaming response. It takes over the connection from Akka HTTP, which holds about
+ * 24 stages (16 KiB) per open connection, too much for thousands of idle streams. Only the source
+ * and a sink remain.
  *
- * @param body what is sent, each element as a chunk of HTTP/1.1
+ * @param body the data to send, each element as one HTTP/1.1 chunk
  */
 public record EndlessAnswer(Source<ByteString, NotUsed> body) {
 
   private static final AttributeKey<EndlessAnswer> KEY =
       AttributeKey.create("endless", EndlessAnswer.class);
 
-  /** A response that carries such an answer; its headers may be added to. */
+  /** Returns a response that carries a stream. The caller may add headers. */
   public static HttpResponse response(ContentType type, Source<ByteString, NotUsed> body) {
     return HttpResponse.create()
         .withEntity(HttpEntities.create(type, new byte[0]))
         .addAttribute(KEY, new EndlessAnswer(body));
   }
 
-  /** What a response carries, if it is one of these. */
+  /** Returns the stream that a response carries, if any. */
   public static Optional<EndlessAnswer> of(HttpResponse response) {
     return response.getAttribute(KEY);
   }
 
-  /** The same response without the stream. */
+  /** Returns the response without its stream. */
   public static HttpResponse without(HttpResponse response) {
     return response.removeAttribute(KEY);
   }
 
-  /** Sends it, once what is being sent has been sent. */
+  /** Starts sending this stream after the connection's current write. */
   public void takeOver(
       HttpSocket socket, HttpResponse response, String dispatcher, Materializer materializer) {
     byte[] head = head(response);

@@ -6,24 +6,21 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 
 /**
- * One thing that the HTTP port does.
+ * An operation of the HTTP port.
  *
- * @param method such as GET; one for GET answers HEAD as well
- * @param pattern the path, with {@code {name}} for a segment that varies
- * @param handler what it does
+ * @param method the HTTP method; a GET endpoint also serves HEAD
+ * @param pattern the path, with {@code {name}} for a variable segment
+ * @param handler handles the requests
  */
 public record Endpoint(String method, String pattern, Handler handler) {
 
-  /** Serves a request; what it throws, or fails with, becomes an error answer. */
+  /** Handles a request. An exception or a failed stage becomes an error response. */
   @FunctionalInterface
   public interface Handler {
     CompletionStage<HttpResponse> handle(Exchange exchange) throws Exception;
   }
 
-  /**
-   * The same for one that sends records as they are read: at the pace of the user's {@code
-   * consumer_byte_rate}.
-   */
+  /** Wraps an endpoint that streams records, throttling it by {@code consumer_byte_rate}. */
   public Endpoint streaming() {
     return new Endpoint(
         method,
@@ -35,8 +32,9 @@ public record Endpoint(String method, String pattern, Handler handler) {
   }
 
   /**
-   * The same for one that answers with some records at once, or with 429 beyond {@code
-   * consumer_byte_rate}. A slow answer would have clients give up, and miss records.
+   * Wraps an endpoint that returns a batch of records, so that it fails with 429 above {@code
+   * consumer_byte_rate}. Delaying the response instead could make clients time out and miss
+   * records.
    */
   public Endpoint consuming() {
     return new Endpoint(
@@ -58,8 +56,9 @@ public record Endpoint(String method, String pattern, Handler handler) {
   }
 
   /**
-   * The same for one that takes records, or answers 429 beyond {@code producer_byte_rate}. A late
-   * answer would have clients give up, and send again what was written.
+   * Wraps an endpoint that produces records, so that it fails with 429 above {@code
+   * producer_byte_rate}. Delaying the response instead could make clients time out and send
+   * duplicates.
    */
   public Endpoint producing() {
     return new Endpoint(
@@ -72,7 +71,7 @@ public record Endpoint(String method, String pattern, Handler handler) {
         });
   }
 
-  /** Segments of the pattern. */
+  /** Returns the segments of the pattern. */
   public List<String> segments() {
     return pattern.equals("/") ? List.of() : List.of(pattern.substring(1).split("/", -1));
   }

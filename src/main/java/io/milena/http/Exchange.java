@@ -11,7 +11,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** One request that has found its endpoint. */
+/** A request that has been routed to an endpoint. */
 public final class Exchange {
 
   private final HttpRequest request;
@@ -23,7 +23,7 @@ public final class Exchange {
   private final CompletableFuture<Void> answered = new CompletableFuture<>();
   private @Nullable Map<String, List<String>> query;
 
-  /** For the router, once it knows who asks for what. */
+  /** Creates an exchange. The router calls this after authentication and routing. */
   public Exchange(
       HttpRequest request,
       HttpSocket socket,
@@ -43,37 +43,39 @@ public final class Exchange {
     return request;
   }
 
-  /** The connection it came by. */
+  /** Returns the request's connection. */
   public HttpSocket socket() {
     return socket;
   }
 
-  /** Who asks: their rights are to be checked before anything is done or told. */
+  /** Returns the client. Check its permissions before performing or revealing anything. */
   public Client client() {
     return apis.client();
   }
 
-  /** The Kafka APIs as the client calls them. */
+  /** Returns the Kafka APIs, called as the client's principal. */
   public KafkaApis apis() {
     return apis;
   }
 
-  /** Runs streams within the connection; for a handler, until it returns. */
+  /** Returns a materializer for streams inside the connection, valid until the handler returns. */
   Materializer materializer() {
     return materializer;
   }
 
-  /** Completes when the request has its answer, or has failed: what was kept for it can go. */
+  /**
+   * Returns a future that completes with the request, after which its resources can be released.
+   */
   public CompletableFuture<Void> answered() {
     return answered;
   }
 
-  /** The one that the request has found. */
+  /** Returns the matched endpoint. */
   public Endpoint endpoint() {
     return endpoint;
   }
 
-  /** What the path has in place of {@code {name}}, decoded; {@code name} is in the pattern. */
+  /** Returns the decoded value of the path variable {@code name}, which must be in the pattern. */
   public String path(String name) {
     String value = path.get(name);
     if (value == null) {
@@ -82,12 +84,12 @@ public final class Exchange {
     return value;
   }
 
-  /** Whether the path has {@code {name}}. */
+  /** Returns whether the pattern has the path variable {@code name}. */
   public boolean hasPath(String name) {
     return path.containsKey(name);
   }
 
-  /** A number in the path that names something: what is no such number names nothing. */
+  /** Returns a numeric path variable, or fails with 404 if it is not an integer. */
   public int pathInt(String name) {
     try {
       return Integer.parseInt(path(name));
@@ -96,18 +98,18 @@ public final class Exchange {
     }
   }
 
-  /** The last of the query's parameters of this name. */
+  /** Returns the last value of a query parameter. */
   public Optional<String> query(String name) {
     List<String> all = queryAll(name);
     return all.isEmpty() ? Optional.empty() : Optional.of(all.getLast());
   }
 
-  /** All of the query's parameters of this name, in their order. */
+  /** Returns all values of a query parameter, in order. */
   public List<String> queryAll(String name) {
     return parsedQuery().getOrDefault(name, List.of());
   }
 
-  /** Names of all of the query's parameters. */
+  /** Returns the names of all query parameters. */
   public Set<String> queryNames() {
     return parsedQuery().keySet();
   }
@@ -125,12 +127,12 @@ public final class Exchange {
     return parsed;
   }
 
-  /** A whole number in the query. */
+  /** Returns an integer query parameter, or fails with 400 if it is out of range. */
   public long queryLong(String name, long otherwise, long least, long most) {
     return query(name).map(value -> number(name, value, least, most)).orElse(otherwise);
   }
 
-  /** {@code true} or {@code false} in the query. */
+  /** Returns a boolean query parameter. An empty value means true. */
   public boolean queryFlag(String name, boolean otherwise) {
     return query(name)
         .map(value ->
@@ -138,12 +140,12 @@ public final class Exchange {
               case "true", "" -> true;
               case "false" -> false;
               default ->
-                  throw HttpFailure.badRequest(name + " is '" + value + "': say true or false");
+                  throw HttpFailure.badRequest(name + " is '" + value + "': specify true or false");
             })
         .orElse(otherwise);
   }
 
-  /** The value of a parameter as a whole number; refused with 400 outside of these bounds. */
+  /** Parses an integer parameter, or fails with 400 if it is outside the inclusive bounds. */
   public static long number(String name, String value, long least, long most) {
     try {
       long number = Long.parseLong(value);
@@ -151,18 +153,18 @@ public final class Exchange {
         return number;
       }
     } catch (NumberFormatException _) {
-      // Said below.
+      // Reported below.
     }
     String range = least == Long.MIN_VALUE ? "" : " from " + least + " to " + most;
     throw HttpFailure.badRequest(name + " is '" + value + "': it must be a whole number" + range);
   }
 
-  /** Scheme and host of the links to this port, as this client reaches it. */
+  /** Returns the scheme and host for links to this port, as seen by the client. */
   public String origin() {
     return ClientOrigin.of(request, socket.scheme());
   }
 
-  /** The value of a request header. */
+  /** Returns the value of a request header. */
   public Optional<String> header(String name) {
     return request.getHeader(name).map(HttpHeader::value);
   }

@@ -6,12 +6,12 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request that is answered with an error, in the shape that the REST Proxy APIs have: {@code
- * {"error_code": 40401, "message": "..."}}.
+ * An exception that becomes an error response in the REST Proxy format: {@code {"error_code":
+ * 40401, "message": "..."}}.
  */
 public final class HttpFailure extends RuntimeException {
 
-  /** {@code error_code} of what an ACL would have to allow, as the REST Proxy has it. */
+  /** The REST Proxy's {@code error_code} for an authorization failure. */
   public static final int WITHOUT_RIGHT = 40301;
 
   private static final long serialVersionUID = 1;
@@ -21,15 +21,17 @@ public final class HttpFailure extends RuntimeException {
   private final long retryAfterSeconds;
 
   /**
-   * @param status HTTP status
-   * @param code {@code error_code}: the status, or the status with two digits that say more
-   * @param message what happened, to what, and what to do
+   * Creates a failure.
+   *
+   * @param status the HTTP status
+   * @param code the {@code error_code}: the status, optionally followed by a two-digit subcode
+   * @param message describes the problem and its remedy
    */
   public HttpFailure(int status, int code, String message) {
     this(status, code, message, status == 503 || status == 429 ? 1 : 0);
   }
 
-  /** The same for a request that may be sent again after so many seconds. */
+  /** Creates a failure for a request that may be retried after the given number of seconds. */
   HttpFailure(int status, int code, String message, long retryAfterSeconds) {
     super(Utf8.printable(message), null, false, false);
     this.status = status;
@@ -37,28 +39,28 @@ public final class HttpFailure extends RuntimeException {
     this.retryAfterSeconds = retryAfterSeconds;
   }
 
-  /** A request that cannot be served as it is. */
+  /** Returns a 400 failure. */
   public static HttpFailure badRequest(String message) {
     return new HttpFailure(400, 400, message);
   }
 
-  /** The same for what cannot be read. */
+  /** Returns a 400 failure for invalid input. */
   public static HttpFailure of(InputException refused) {
     return badRequest(String.valueOf(refused.getMessage()));
   }
 
-  /** Kafka's error as HTTP has it: whose fault it is, and whether to try again. */
+  /** Maps a Kafka error to an HTTP status that indicates who is at fault and whether to retry. */
   public static HttpFailure of(Errors error, String message) {
     int status = statusOf(error);
     return new HttpFailure(status, codeOf(error, status), message);
   }
 
-  /** Kafka's error, with its own message where there is none that says more. */
+  /** Maps a Kafka error, using its default message. */
   public static HttpFailure of(Errors error) {
     return of(error, error.message());
   }
 
-  /** Throws the error in an answer of a Kafka API, if it has one. */
+  /** Throws if a Kafka response has an error code. */
   public static void check(short errorCode, @Nullable String message) {
     Errors error = Errors.forCode(errorCode);
     if (error != Errors.NONE) {
@@ -66,7 +68,7 @@ public final class HttpFailure extends RuntimeException {
     }
   }
 
-  /** 0 where waiting does not help. */
+  /** Returns the value for {@code Retry-After}, or 0 if retrying does not help. */
   long retryAfterSeconds() {
     return retryAfterSeconds;
   }

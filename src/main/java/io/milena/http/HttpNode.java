@@ -19,24 +19,24 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the HTTP port needs of the node that it is a port of. What clients ask for goes to the same
- * handlers that serve the Kafka listeners, so that there is one path to a log and one set of rules.
+ * The node services that the HTTP port uses. HTTP requests go to the same handlers as those of the
+ * Kafka listeners, so there is one path to a log and one set of rules.
  *
- * @param listener name of the Kafka listener whose addresses clients are told, as they have not
- *     come by any
- * @param apis every Kafka API that the node serves
- * @param authorizer says what clients may do
- * @param quotas says how much
- * @param logins who may log in; null where nobody is asked who they are
- * @param isLoginRequired whether one has to; otherwise who does not is ANONYMOUS
- * @param advertised HOST:PORT by which clients reach this very node; empty where it is not
- *     configured, and the address that a client came by has to do
- * @param readiness how far the start has come
- * @param wire counters of the Kafka listeners
- * @param load how the load lies on the nodes
- * @param schemas the schema registry, which is read from the first call on
- * @param reporter what this node and the others tell people who watch them
- * @param nodes asks the others
+ * @param listener the Kafka listener whose addresses are returned to HTTP clients
+ * @param apis the handlers of all Kafka APIs that the node serves
+ * @param authorizer authorizes the operations of clients
+ * @param quotas the client quotas
+ * @param logins verifies credentials; null if authentication is disabled
+ * @param isLoginRequired whether authentication is required; otherwise clients without credentials
+ *     are ANONYMOUS
+ * @param advertised the HOST:PORT at which clients reach this specific node; empty if it is not
+ *     configured, in which case the address of the request is used
+ * @param readiness the startup progress
+ * @param wire the metrics of the Kafka listeners
+ * @param load the load of each node
+ * @param schemas the schema registry, which is loaded on first use
+ * @param reporter provides the monitoring reports of this node and the others
+ * @param nodes the client for the inter-node APIs
  */
 public record HttpNode(
     String clusterId,
@@ -59,9 +59,12 @@ public record HttpNode(
     Clock clock) {
 
   /**
-   * @param ready whether the Kafka listeners serve
-   * @param openedLogs partition logs that have been opened, recovered if need be
-   * @param allLogs partition logs there are
+   * The startup progress.
+   *
+   * @param ready whether the Kafka listeners are serving
+   * @param openedLogs the number of partition logs that have been opened and, if necessary,
+   *     recovered
+   * @param allLogs the total number of partition logs
    */
   public record Readiness(boolean ready, int openedLogs, int allLogs) {}
 }

@@ -6,14 +6,14 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How the HTTP port is to be.
+ * The configuration of the HTTP port.
  *
- * @param ownHosts names that the node listens on or advertises, in lower case
- * @param hosts further names by which clients may ask for it, in lower case; {@code *} for any
- * @param tls encrypts it, and may ask for certificates; null where it is not encrypted
- * @param corsOrigins origins of web pages that may use it; none by default
- * @param isConsoleReadOnly whether the console offers nothing that changes something
- * @param limits of connections
+ * @param ownHosts the host names that the node listens on or advertises, in lower case
+ * @param hosts additional allowed host names, in lower case; {@code *} for any
+ * @param tls the TLS context, which may request client certificates; null for plaintext
+ * @param corsOrigins the origins allowed to make cross-origin requests; none by default
+ * @param isConsoleReadOnly whether the console hides all actions that modify state
+ * @param limits the connection limits
  */
 public record HttpSettings(
     Set<String> ownHosts,

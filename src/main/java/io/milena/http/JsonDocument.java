@@ -10,16 +10,16 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
-/** Bytes that may be JSON. */
+/** Validates bytes as JSON for embedding in other JSON. */
 public final class JsonDocument {
 
   private JsonDocument() {}
 
   /**
-   * The value, to be put into other JSON as it was written: numbers keep their digits. It has no
-   * line breaks, which JSON has between its parts only.
+   * Returns a node that embeds the value verbatim, so numbers keep their digits. Line breaks, which
+   * can only occur between tokens, become spaces.
    *
-   * @return null when the bytes are not one JSON document from the first to the last
+   * @return null if the bytes are not exactly one JSON document
    */
   public static @Nullable JsonNode parse(byte[] bytes) {
     try (JsonParser json = SentJson.parser(bytes)) {

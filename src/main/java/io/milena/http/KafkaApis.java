@@ -37,10 +37,9 @@ import org.apache.kafka.common.requests.RequestHeader;
 import scala.concurrent.ExecutionContextExecutor;
 
 /**
- * The Kafka APIs, called from within, as somebody: {@link #as}. Those of this node are the same
- * handlers that serve the Kafka listeners, with the same checks and the same errors; nothing is
- * encoded or copied on the way. What only another node can do, which leads a partition or
- * coordinates a group, is asked of that node.
+ * Calls the Kafka APIs in-process as a given client (see {@link #as}). Local calls use the handlers
+ * of the Kafka listeners, with the same checks and errors, and without serialization or copying.
+ * Calls for a partition leader or coordinator on another node are forwarded to that node.
  */
 public final class KafkaApis {
 
@@ -54,10 +53,10 @@ public final class KafkaApis {
   private final HttpQuotas quotas;
   private final Client client;
 
-  /** For answers that are waited for: of a join, as long as a group may take to rebalance. */
+  /** The timeout of forwarded calls, long enough for a JoinGroup to wait for a rebalance. */
   private static final Duration PEER_TIMEOUT = Duration.ofSeconds(60);
 
-  /** How long to wait for leaders and coordinators to be there again. */
+  /** How long to retry while a leader or coordinator is unavailable. */
   private static final Duration UNAVAILABLE_MAX = Duration.ofSeconds(30);
 
   private static final Duration PAUSE = Duration.ofMillis(100);
@@ -65,12 +64,12 @@ public final class KafkaApis {
   private static final byte TRANSACTION = 1;
 
   /**
-   * For what this node does for itself, which may do everything.
+   * Creates an instance that acts as the node itself, with all permissions.
    *
-   * @param nodeId of this node
-   * @param peers asks the others
-   * @param executor runs handlers and what waits for them
-   * @param listenerName clients of which listener to answer as
+   * @param nodeId the ID of this node
+   * @param peers forwards calls to other nodes
+   * @param executor runs the handlers and their dependent stages
+   * @param listenerName the listener on which the calls appear to arrive
    */
   public KafkaApis(
       int nodeId,
@@ -105,47 +104,47 @@ public final class KafkaApis {
     this.listenerName = common.listenerName;
   }
 
-  /** The same as a client calls them: by its rights, here and on the other nodes. */
+  /** Returns an instance that uses the given client's permissions, on this and on other nodes. */
   public KafkaApis as(Client other) {
     return new KafkaApis(this, other);
   }
 
-  /** Who calls them. */
+  /** Returns the calling client. */
   public Client client() {
     return client;
   }
 
-  /** Counts bytes of records against a quota of the client's. */
+  /** Records bytes against one of the client's quotas. */
   public void count(QuotaType type, long bytes) {
     if (!client.isNode()) {
       quotas.count(client.principal().getName(), type, bytes);
     }
   }
 
-  /** Fails with 429 while the client has to wait for what was counted. */
+  /** Fails with 429 while the client is throttled. */
   void requireRoom(QuotaType type) {
     long seconds = Math.ceilDiv(quotas.debtMs(client.principal().getName(), type), 1000);
     if (seconds > 0) {
       throw new HttpFailure(
           429,
           429,
-          "%s is beyond its %s, and nothing of this request is done: send it again in %d s"
+          "%s has exceeded its %s quota, so the request was not processed: send it again in %d s"
               .formatted(client.principal(), type.key(), seconds),
           seconds);
     }
   }
 
-  /** Asks in the newest version that is served. */
+  /** Calls a local API in its latest supported version. */
   public <T extends ApiMessage> CompletionStage<T> call(
       ApiKeys api, ApiMessage request, Class<T> answer) {
     return call(api, handler(api).maxVersion(), request, answer);
   }
 
   /**
-   * Asks.
+   * Calls a local API.
    *
-   * @param version by which fields of the request are read, and of the answer are filled
-   * @return the answer, on one of the executor's threads; fails as the handler does
+   * @param version the API version, which determines the fields that are read and set
+   * @return the response, on an executor thread; fails if the handler fails
    */
   public <T extends ApiMessage> CompletionStage<T> call(
       ApiKeys api, short version, ApiMessage request, Class<T> answer) {
@@ -161,16 +160,16 @@ public final class KafkaApis {
         .ask(handler(api), request, answer);
   }
 
-  /** Asks a node, this one or another, in the newest version that is served here. */
+  /** Calls an API on any node, in the latest version that this node supports. */
   public <T extends ApiMessage> CompletionStage<T> callAt(
       int node, ApiKeys api, ApiMessage request, Class<T> answer) {
     return callAt(node, api, handler(api).maxVersion(), request, answer);
   }
 
   /**
-   * Asks a node, this one or another.
+   * Calls an API on any node.
    *
-   * @return the answer, on one of the executor's threads; fails as {@link PeerCalls#call} does
+   * @return the response, on an executor thread; fails like {@link PeerCalls#call}
    */
   public <T extends ApiMessage> CompletionStage<T> callAt(
       int node, ApiKeys api, short version, ApiMessage request, Class<T> answer) {
@@ -189,28 +188,28 @@ public final class KafkaApis {
             .thenApplyAsync(value -> value, executor);
   }
 
-  /** Asks the node that coordinates a group. */
+  /** Calls an API on a group's coordinator. */
   public <T extends ApiMessage> CompletionStage<T> callCoordinator(
       String group, ApiKeys api, ApiMessage request, Class<T> answer) {
     return callCoordinator(group, api, handler(api).maxVersion(), request, answer);
   }
 
-  /** Asks the node that coordinates a group, in a version. */
+  /** Calls a specific version of an API on a group's coordinator. */
   public <T extends ApiMessage> CompletionStage<T> callCoordinator(
       String group, ApiKeys api, short version, ApiMessage request, Class<T> answer) {
     return coordinator(group).thenCompose(node -> callAt(node, api, version, request, answer));
   }
 
   /**
-   * The node that coordinates a group.
+   * Finds a group's coordinator.
    *
-   * @return fails with 503 while there is none
+   * @return the node ID; fails with 503 while there is no coordinator
    */
   public CompletionStage<Integer> coordinator(String group) {
     return coordinator(GROUP, group, "group " + group);
   }
 
-  /** Asks the node that coordinates a transactional id; fails with 503 while there is none. */
+  /** Calls an API on a transaction coordinator. Fails with 503 while there is none. */
   public <T extends ApiMessage> CompletionStage<T> callTransactionCoordinator(
       String transactionalId, ApiKeys api, ApiMessage request, Class<T> answer) {
     return coordinator(TRANSACTION, transactionalId, "transactional id " + transactionalId)
@@ -233,7 +232,7 @@ public final class KafkaApis {
         });
   }
 
-  /** The metadata group as its leader describes it; while there is none, it says so. */
+  /** Returns the leader's description of the metadata quorum, which shows if there is no leader. */
   public CompletionStage<DescribeQuorumResponseData.PartitionData> metadataGroup() {
     DescribeQuorumRequestData request =
         new DescribeQuorumRequestData()
@@ -252,7 +251,7 @@ public final class KafkaApis {
         });
   }
 
-  /** The node that leads a partition; empty while there is none, or for what there is not. */
+  /** Returns the leader of a partition, or empty if it has none or does not exist. */
   public OptionalInt leader(TopicPartition partition) {
     MetadataImage image = metadata.image();
     TopicImage topic = image.topic(partition.topic());
@@ -263,17 +262,17 @@ public final class KafkaApis {
     return leader == ReplicaSetImage.NO_LEADER ? OptionalInt.empty() : OptionalInt.of(leader);
   }
 
-  /** Whether there is a topic of this id. */
+  /** Returns whether a topic with this ID exists. */
   public boolean isTopic(Uuid topicId) {
     return metadata.image().topic(topicId) != null;
   }
 
-  /** This node's id. */
+  /** Returns this node's ID. */
   public int nodeId() {
     return nodeId;
   }
 
-  /** Every node that serves. */
+  /** Returns the IDs of all unfenced nodes. */
   public List<Integer> liveNodes() {
     return metadata.image().nodes().values().stream()
         .filter(node -> !node.fenced())
@@ -283,8 +282,8 @@ public final class KafkaApis {
   }
 
   /**
-   * Asks again for as long as a leader or coordinator is not there: while one node takes over from
-   * another, for at most {@code UNAVAILABLE_MAX}. For what may be asked twice.
+   * Retries a call while a leader or coordinator is unavailable, such as during a failover, for at
+   * most {@code UNAVAILABLE_MAX}. The call must be idempotent.
    */
   public <T> CompletionStage<T> retrying(Supplier<CompletionStage<T>> call) {
     CompletableFuture<T> result = new CompletableFuture<>();
@@ -319,7 +318,7 @@ public final class KafkaApis {
         || (failure instanceof HttpFailure http && http.status() == 503);
   }
 
-  /** Runs a task on the executor after a while. */
+  /** Runs a task on the executor after a delay. */
   public void after(Duration delay, Runnable task) {
     var _ = timers.scheduleOnce(delay, task, executor);
   }

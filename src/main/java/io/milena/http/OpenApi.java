@@ -12,7 +12,7 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * {@code GET /openapi.json}: what the port serves, for tools. A test holds it against the routes.
+ * Serves the OpenAPI document at {@code GET /openapi.json}. A test checks it against the routes.
  */
 public final class OpenApi {
 
@@ -20,7 +20,7 @@ public final class OpenApi {
 
   private OpenApi() {}
 
-  /** The one that serves the document. */
+  /** Returns the endpoint that serves the document. */
   public static List<Endpoint> endpoints() {
     return List.of(new Endpoint("GET", "/openapi.json", _ -> Answers.now(document())));
   }
@@ -30,7 +30,7 @@ public final class OpenApi {
         .withEntity(HttpEntities.create(ContentTypes.APPLICATION_JSON, read()));
   }
 
-  /** The document as it is sent. */
+  /** Returns the bytes of the document. */
   public static byte[] read() throws IOException {
     try (InputStream document = OpenApi.class.getResourceAsStream(RESOURCE)) {
       if (document == null) {
@@ -40,7 +40,7 @@ public final class OpenApi {
     }
   }
 
-  /** What can be asked of each resource, by METHOD /path as the endpoints have it. */
+  /** Returns the operations of the document, keyed by {@code METHOD /path}. */
   public static Map<String, JsonNode> operations(JsonNode document) {
     Map<String, JsonNode> operations = new HashMap<>();
     for (Map.Entry<String, JsonNode> path : document.path("paths").properties()) {

@@ -18,13 +18,13 @@ import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Where partitions begin, end, or were at a time, as the nodes that lead them say. */
+/** Queries partition leaders for start offsets, end offsets and offsets by timestamp. */
 public final class PartitionOffsets {
 
-  /** In place of a time: the end that readers may see. */
+  /** The special timestamp for the end offset that is visible to consumers. */
   public static final long LATEST = -1;
 
-  /** In place of a time: the first offset that there is. */
+  /** The special timestamp for the log start offset. */
   public static final long EARLIEST = -2;
 
   private static final Logger LOG = LoggerFactory.getLogger(PartitionOffsets.class);
@@ -37,12 +37,12 @@ public final class PartitionOffsets {
   }
 
   /**
-   * Offsets.
+   * Returns the offset of the first record at or after a timestamp in each partition, or its end
+   * offset if there is no such record.
    *
-   * @param time of the first record that is not older, in milliseconds, or one of the constants; a
-   *     partition that has no such record is at its end
-   * @param committedOnly whether what is undecided lies behind the end
-   * @return of every partition; fails with 503 where nobody leads one, after a while
+   * @param time the timestamp in milliseconds, {@link #EARLIEST} or {@link #LATEST}
+   * @param committedOnly whether the end is the last stable offset instead of the high watermark
+   * @return the offsets; fails with 503 if a partition still has no leader after retries
    */
   public CompletionStage<Map<TopicPartition, Long>> at(
       Collection<TopicPartition> partitions, long time, boolean committedOnly) {
@@ -61,10 +61,10 @@ public final class PartitionOffsets {
   }
 
   /**
-   * Offsets of a place.
+   * Resolves a position in each partition.
    *
-   * @return of every partition, within what it holds; fails as {@link #at(Collection, long,
-   *     boolean)} does
+   * @return the offsets, clamped to each partition's range; fails like {@link #at(Collection, long,
+   *     boolean)}
    */
   public CompletionStage<Map<TopicPartition, Long>> at(
       Collection<TopicPartition> partitions, StartOffset place, boolean committedOnly) {
@@ -84,14 +84,14 @@ public final class PartitionOffsets {
   }
 
   /**
-   * Where a partition begins and ends.
+   * The offset range of a partition.
    *
-   * @param first offset that there is
-   * @param end that readers may see, exclusive
+   * @param first the log start offset
+   * @param end the end offset that is visible to consumers, exclusive
    */
   public record Ends(long first, long end) {}
 
-  /** Where one partition begins and ends; fails as {@link #at} does. */
+  /** Returns the offset range of a partition. Fails like {@link #at}. */
   public CompletionStage<Ends> ends(TopicPartition partition) {
     List<TopicPartition> one = List.of(partition);
     return at(one, EARLIEST, false)
@@ -102,11 +102,11 @@ public final class PartitionOffsets {
   }
 
   /**
-   * Asks every leader once, and does not let one wait for another.
+   * Queries all leaders concurrently, without retries.
    *
-   * @param found told what a leader says as it comes; nothing of partitions that have none now, or
-   *     whose leader cannot say it
-   * @return completes once all have answered, or cannot; never fails
+   * @param found receives each leader's offsets as they arrive; partitions without a leader or with
+   *     an error are omitted
+   * @return a stage that completes when all leaders have responded or failed; it never fails
    */
   public CompletionStage<Void> now(
       Collection<TopicPartition> partitions,
@@ -122,7 +122,9 @@ public final class PartitionOffsets {
                     .thenAccept(response -> found.accept(offsets(response)))
                     .exceptionally(failure -> {
                       LOG.debug(
-                          "node {} does not tell offsets: {}", each.getKey(), failure.toString());
+                          "Failed to list offsets on node {}: {}",
+                          each.getKey(),
+                          failure.toString());
                       return null;
                     })
                     .toCompletableFuture())
@@ -203,7 +205,7 @@ public final class PartitionOffsets {
                 }));
   }
 
-  /** Those that there are: an error has none. */
+  /** Returns the offsets in a response, omitting partitions with errors. */
   private static Map<TopicPartition, Long> offsets(ListOffsetsResponseData response) {
     Map<TopicPartition, Long> found = new HashMap<>();
     response

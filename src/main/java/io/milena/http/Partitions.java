@@ -18,7 +18,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 import org.jspecify.annotations.Nullable;
 
-/** Finds the files of a partition, here or on another node. */
+/** Locates the files of a partition, on this node or on another. */
 public final class Partitions {
 
   private final HttpNode node;
@@ -29,15 +29,15 @@ public final class Partitions {
     this.addresses = addresses;
   }
 
-  /** Answers by what a replica of this node has. */
+  /** Builds a response from a local replica. */
   @FunctionalInterface
   public interface Reading {
     HttpResponse of(ReplicaView view) throws Exception;
   }
 
   /**
-   * Has this node's replica answer, the leader's or a follower's; without one sends the client to a
-   * node that has one, the leader first.
+   * Serves a request from the local replica, whether it is the leader or a follower. Without a
+   * readable one, it redirects the client to another replica, preferably the leader.
    */
   public CompletionStage<HttpResponse> read(
       Exchange exchange, String topic, int partition, Reading reading) throws Exception {
@@ -62,10 +62,10 @@ public final class Partitions {
                                 .formatted(topic, partition, others))));
   }
 
-  /** Why a replica cannot be read, or null when it can. */
+  /** Returns why a replica cannot be read, or null if it can. */
   private static @Nullable String trouble(Replica replica) {
     if (replica.view().role() == ReplicaRole.OFFLINE) {
-      return "the log of " + replica.partition() + " is offline here";
+      return "the log of " + replica.partition() + " is offline on this node";
     }
     return replica.opened().toCompletableFuture().isDone()
         ? null
@@ -93,7 +93,7 @@ public final class Partitions {
     return others.stream().distinct().filter(id -> id != node.identity().nodeId()).toList();
   }
 
-  /** Method, headers and range stay as they are. */
+  /** Returns a 307 redirect, which preserves the method, headers and range. */
   private static HttpResponse redirect(Exchange exchange, String address) {
     String query = exchange.request().getUri().rawQueryString().map(raw -> "?" + raw).orElse("");
     return HttpResponse.create()

@@ -1,11 +1,13 @@
 package io.milena.http;
 
-/** Told of every HTTP request that has been answered. */
+/** Records a metric for every HTTP response. */
 @FunctionalInterface
 public interface RequestMeter {
   /**
-   * @param pattern of the endpoint, or "none"
-   * @param startNanos when it began, in {@link System#nanoTime()}
+   * Records a response.
+   *
+   * @param pattern the endpoint's path pattern, or "none"
+   * @param startNanos the start of the request, from {@link System#nanoTime()}
    */
   void answered(String method, String pattern, int status, long startNanos);
 }

@@ -11,18 +11,18 @@ import java.util.TreeSet;
 import java.util.stream.StreamSupport;
 
 /**
- * Holds the fields of a body against what the OpenAPI document says of its resource: who misspells
- * one must not get what its absence means. As the REST Proxy does, it takes a number or a truth
- * value written as a string, and the other way round, and null for a field that is not there.
+ * Validates the fields of a request body against the OpenAPI document, so that a misspelled field
+ * is rejected instead of silently taking its default. Like the REST Proxy, it accepts numbers and
+ * booleans written as strings and vice versa, and treats null as an absent field.
  */
 final class SentFields {
 
   private static final int UNPROCESSABLE = 422;
 
-  /** Read with the first body that comes: most nodes never get one. */
+  /** Loaded lazily by the first request body, which most nodes never receive. */
   private static final class Schemas {
 
-    /** What the body of METHOD /path has to be like. */
+    /** The body schema for each {@code METHOD /path}. */
     static final Map<String, JsonNode> BY_RESOURCE = read();
 
     private static Map<String, JsonNode> read() {
@@ -41,7 +41,7 @@ final class SentFields {
       return schemas;
     }
 
-    /** The schema with those in it that it refers to. */
+    /** Returns the schema with its references resolved. */
     private static JsonNode resolved(JsonNode document, JsonNode schema) {
       if (schema.has("$ref")) {
         return resolved(document, document.at(schema.path("$ref").asText().substring(1)));
@@ -56,9 +56,9 @@ final class SentFields {
   private SentFields() {}
 
   /**
-   * Checks a body, and takes fields out of it that are null where that means nothing.
+   * Validates a body and removes null fields whose schema does not allow null.
    *
-   * @throws HttpFailure 422 for a field that there is not, 400 for a value of another type
+   * @throws HttpFailure 422 for an unknown field, 400 for a value of the wrong type
    */
   static void check(Endpoint endpoint, JsonNode body) {
     JsonNode schema = Schemas.BY_RESOURCE.get(endpoint.method() + " " + endpoint.pattern());
@@ -127,7 +127,9 @@ final class SentFields {
               case "string" -> value.isValueNode() && !value.isNull();
               case "boolean" -> value.isBoolean() || value.asText().matches("true|false");
               case "integer" -> isInteger(value, schema.path("format").asText().equals("int64"));
-              default -> throw new IllegalStateException("no body has the type " + type);
+              default ->
+                  throw new IllegalStateException(
+                      "Unsupported type in a request body schema: " + type);
             });
   }
 

@@ -3,8 +3,8 @@ package io.milena.http;
 import akka.util.ByteString;
 
 /**
- * Memory of a body of many objects that are taken while others are still coming: one that is not
- * complete yet, and those that are, until they are done with. To be used within one stream.
+ * Accounts for the memory of a streamed body whose objects are processed as they arrive: the
+ * incomplete object, and the complete ones until they are processed. Use it within a single stream.
  */
 public final class StreamedBody {
 
@@ -17,10 +17,10 @@ public final class StreamedBody {
   }
 
   /**
-   * Counts the next part.
+   * Accounts for the next chunk of the body.
    *
-   * @return the same part
-   * @throws HttpFailure when there is no memory left for it
+   * @return the same chunk
+   * @throws HttpFailure if no memory is available
    */
   public ByteString came(ByteString part) {
     share.add(part.size());
@@ -30,25 +30,25 @@ public final class StreamedBody {
   }
 
   /**
-   * Counts an object that the parts so far have completed.
+   * Accounts for an object that the chunks so far have completed.
    *
-   * @param sizeBytes in the body
-   * @param keptBytes that it takes until it is done with
-   * @throws HttpFailure when there is no memory left for it
+   * @param sizeBytes the size of the object in the body
+   * @param keptBytes the memory that it holds until it is processed
+   * @throws HttpFailure if no memory is available
    */
   public void completed(int sizeBytes, long keptBytes) {
-    // It ended in the last part: what was before it, such as line breaks, is gone, too.
+    // The object ended in the last chunk, so earlier bytes such as line breaks are released too.
     long left = Math.min(incompleteBytes - sizeBytes, lastPartBytes);
     share.add(left - incompleteBytes + keptBytes);
     incompleteBytes = left;
   }
 
-  /** Objects are done with. */
+  /** Releases the memory of processed objects. */
   public void done(long keptBytes) {
     share.add(-keptBytes);
   }
 
-  /** The stream has ended. */
+  /** Releases all memory at the end of the stream. */
   public void end() {
     share.release();
   }

@@ -102,7 +102,7 @@ class HttpLoginsTest {
     HttpResponse<String> refused = send(http.request(BROKERS));
     assertThat(refused.headers().allValues("WWW-Authenticate"))
         .containsExactly("Basic realm=\"milena\", charset=\"UTF-8\"", "Bearer realm=\"milena\"");
-    assertThat(refused.body()).contains("\"error_code\":40101", "log in");
+    assertThat(refused.body()).contains("\"error_code\":40101", "authenticate");
   }
 
   @Test

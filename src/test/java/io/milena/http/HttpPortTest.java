@@ -302,7 +302,8 @@ class HttpPortTest {
         .contains("\"value\":\"ü\"");
     // Its end may never be sent: the socket is closed before.
     var _ = socket.sendText("{\"value\":\"" + "a".repeat(4 << 20) + "\"}", true);
-    assertThat(answers.poll(60, TimeUnit.SECONDS)).isEqualTo("1009 a message has at most 4 MiB");
+    assertThat(answers.poll(60, TimeUnit.SECONDS))
+        .isEqualTo("1009 a message must not exceed 4 MiB");
   }
 
   @Test

@@ -340,7 +340,7 @@ class RestV3Test {
     assertThat(postRecords(records, cut).lines())
         .satisfiesExactly(
             written -> assertThat(written).contains("\"offset\":1"),
-            refused -> assertThat(refused).contains("not complete").doesNotContain("buffer"));
+            refused -> assertThat(refused).contains("is incomplete").doesNotContain("buffer"));
   }
 
   @Test

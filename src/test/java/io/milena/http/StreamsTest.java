@@ -451,7 +451,7 @@ class StreamsTest {
       try (var admin = node.admin()) {
         admin.deleteTopics(List.of("gone")).all().get();
       }
-      String why = "what this stream reads was deleted: gone";
+      String why = "the topics of this stream were deleted: gone";
       String error = "{\"error_code\":40403,\"message\":\"" + why + "\"}";
       assertThat(lines.lines().filter(line -> !line.isEmpty())).containsExactly(error);
       assertThat(events.lines().filter(line -> line.length() > 1))

@@ -17,8 +17,8 @@ import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 
 /**
- * {@code /console/...}, which is open to all as it says nothing of the cluster, and {@code
- * /session}.
+ * Serves {@code /session} and the static files under {@code /console/}. The files need no
+ * authentication because they reveal nothing about the cluster.
  */
 public final class ConsoleEndpoints {
 
@@ -31,7 +31,7 @@ public final class ConsoleEndpoints {
     this.isReadOnly = isReadOnly;
   }
 
-  /** What it serves. */
+  /** Returns the endpoints. */
   public List<Endpoint> endpoints() {
     return List.of(
         new Endpoint(
@@ -50,7 +50,7 @@ public final class ConsoleEndpoints {
   }
 
   /**
-   * From a path at the root to the console; relative, as a proxy may have the port below a path.
+   * Redirects a top-level path to the console. The URL is relative, as a proxy may add a prefix.
    */
   public static HttpResponse redirect() {
     return HttpResponse.create()
@@ -62,7 +62,7 @@ public final class ConsoleEndpoints {
     ConsoleFile file = files.computeIfAbsent(name, ConsoleFile::read);
     if (file == null) {
       throw new HttpFailure(
-          404, 404, "the console has no file " + name + ": it begins at /console/");
+          404, 404, "the console has no file " + name + ": its start page is /console/");
     }
     return Answers.now(file.answer(exchange));
   }

@@ -32,14 +32,14 @@ record ConsoleFile(
           "js", "text/javascript; charset=UTF-8",
           "svg", "image/svg+xml");
 
-  /** No way out of the console's folder, and one spelling of each file. */
+  /** The valid file names, which exclude path traversal and alternative spellings of a file. */
   private static final Pattern NAME =
       Pattern.compile("(?:[a-z]+/)?\\w[\\w.-]*\\.(html|css|js|svg)");
 
   private static final Pattern IMPORT_MAP =
       Pattern.compile("<script type=\"importmap\">(.*?)</script>", Pattern.DOTALL);
 
-  /** Null where there is none of this name. */
+  /** Reads a file, or returns null if it does not exist. */
   static @Nullable ConsoleFile read(String name) {
     Matcher named = NAME.matcher(name);
     if (!named.matches()) {
@@ -67,8 +67,8 @@ record ConsoleFile(
   }
 
   /**
-   * Records are anybody's words: whatever they say, a page runs our own files only, and talks to
-   * its node only.
+   * Returns the Content Security Policy. Records are untrusted, so a page may only run our own
+   * scripts and connect to its own node.
    */
   private static String policy(String text) {
     Matcher imports = IMPORT_MAP.matcher(text);
@@ -84,11 +84,11 @@ record ConsoleFile(
           .encodeToString(
               MessageDigest.getInstance("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8)));
     } catch (NoSuchAlgorithmException impossible) {
-      throw new IllegalStateException("every Java has SHA-256", impossible);
+      throw new IllegalStateException("SHA-256 is not available", impossible);
     }
   }
 
-  /** Browsers ask again each time, so that a new release shows at once. */
+  /** Returns the response. Browsers must revalidate it, so that an upgrade takes effect at once. */
   HttpResponse answer(Exchange exchange) {
     HttpResponse response =
         HttpResponse.create()

@@ -1,6 +1,6 @@
 /**
- * The web console: its files, which are those of {@code src/main/console}, and who looks at it. Its
- * pages use the same resources as everybody else.
+ * Serves the web console's files, from {@code src/main/console}, and its session information. The
+ * pages use the same endpoints as any other client.
  */
 @NullMarked
 package io.milena.http.console;

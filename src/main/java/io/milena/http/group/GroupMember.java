@@ -39,15 +39,15 @@ import org.slf4j.LoggerFactory;
 import scala.concurrent.ExecutionContext;
 
 /**
- * A member of a consumer group by the classic protocol, for a reader that comes by HTTP: joins,
- * keeps its membership alive, and joins again when the group rebalances. Shares partitions with
- * members of any client that knows the range assignor. Without a thread.
+ * A consumer group member that uses the classic protocol on behalf of an HTTP consumer. It joins,
+ * sends heartbeats and rejoins on a rebalance. It can share a group with any client that supports
+ * the range assignor. It has no thread of its own.
  */
 public final class GroupMember {
 
   private static final Logger LOG = LoggerFactory.getLogger(GroupMember.class);
 
-  /** After so long without a word the group gives a member's partitions to others. */
+  /** The time without heartbeats after which the group reassigns a member's partitions. */
   public static final int SESSION_TIMEOUT_MS = 30_000;
 
   private static final int REBALANCE_TIMEOUT_MS = 30_000;
@@ -55,29 +55,29 @@ public final class GroupMember {
   private static final Duration RETRY = Duration.ofMillis(500);
   private static final int NO_GENERATION = -1;
 
-  /** What the reader is told; never two calls at a time. */
+  /** Receives assignment changes. Calls are never concurrent. */
   public interface Listener {
 
-    /** It reads these partitions from now on. */
+    /** Called when partitions are assigned. */
     void assigned(List<TopicPartition> partitions);
 
     /**
-     * It reads nothing from now on until it is assigned anew.
+     * Called when the partitions are revoked. The consumer must not read until the next assignment.
      *
-     * @return completes when it has committed what it has read
+     * @return a stage that completes when the consumer has committed its offsets
      */
     CompletionStage<?> revoked();
 
     /**
-     * The same, but the group has gone on without it: others may have read on in what it had.
+     * Called when the group has removed the member, so others may already have read its partitions.
      *
-     * @return completes when it may join anew
+     * @return a stage that completes when the member may rejoin
      */
     default CompletionStage<?> lost() {
       return revoked();
     }
 
-    /** The group refuses it for good. */
+    /** Called when the group rejects the member permanently. */
     void failed(HttpFailure failure);
   }
 
@@ -102,8 +102,10 @@ public final class GroupMember {
   private @Nullable Cancellable timer;
 
   /**
-   * @param sessionTimeoutMs after which the group counts it as gone; the coordinator has limits
-   * @param topics what it subscribes to, asked before each joining
+   * Creates a member that has not joined yet.
+   *
+   * @param sessionTimeoutMs the session timeout, which must be within the coordinator's limits
+   * @param topics supplies the subscription before each join
    */
   public GroupMember(
       String group,
@@ -116,7 +118,7 @@ public final class GroupMember {
       Listener listener) {
     this.group = group;
     this.sessionTimeoutMs = sessionTimeoutMs;
-    // One that is lost or late must not cost the membership.
+    // One lost or late heartbeat must not expire the session.
     this.heartbeatInterval =
         Duration.ofMillis(Math.min(HEARTBEAT_MAX.toMillis(), sessionTimeoutMs / 3));
     this.topics = topics;
@@ -128,14 +130,14 @@ public final class GroupMember {
     this.listener = listener;
   }
 
-  /** Joins, unless it has left already. */
+  /** Joins the group, unless the member has already left. */
   public synchronized void start() {
     if (!closed) {
       join();
     }
   }
 
-  /** Leaves the group; its partitions go to others at once. */
+  /** Leaves the group, so that its partitions are reassigned immediately. */
   public synchronized CompletionStage<Void> leave() {
     if (closed) {
       return CompletableFuture.completedFuture(null);
@@ -153,7 +155,7 @@ public final class GroupMember {
         .thenAccept(_ -> {});
   }
 
-  /** Commits as this member. */
+  /** Commits offsets as this member. */
   public synchronized CompletionStage<Void> commit(Map<TopicPartition, Groups.Committed> offsets) {
     return groups.commit(group, memberId, generation, offsets);
   }
@@ -162,7 +164,7 @@ public final class GroupMember {
     void take(T answer);
   }
 
-  /** Goes on with an answer, unless it has been closed; a failed call is made again. */
+  /** Passes the response to the next step, or retries a failed call. Does nothing once closed. */
   private <T> void then(CompletionStage<T> call, Step<T> step, Runnable again) {
     call.whenComplete((answer, failure) -> {
       synchronized (this) {
@@ -170,7 +172,7 @@ public final class GroupMember {
           return;
         }
         if (failure != null) {
-          LOG.debug("group {}: {}", group, failure.toString());
+          LOG.debug("Request for group {} failed, will retry: {}", group, failure.toString());
           later(RETRY, again);
         } else {
           step.take(answer);
@@ -346,7 +348,7 @@ public final class GroupMember {
         this::heartbeat);
   }
 
-  /** Topics that it subscribes to may have come, and those of all may have grown. */
+  /** Returns the topics whose creation or new partitions require a rebalance. */
   private Collection<String> topicsToWatch() {
     List<String> all = new ArrayList<>(known.keySet());
     all.addAll(topics.get());
@@ -357,7 +359,7 @@ public final class GroupMember {
     joinAfter(listener.revoked());
   }
 
-  /** The group does not know it any more. */
+  /** Rejoins as a new member, because the group no longer recognizes this one. */
   private void joinAnew() {
     memberId = "";
     generation = NO_GENERATION;
@@ -367,7 +369,10 @@ public final class GroupMember {
   private void joinAfter(CompletionStage<?> released) {
     released.whenComplete((_, failure) -> {
       if (failure != null) {
-        LOG.debug("group {}: committing before a rebalance: {}", group, failure.toString());
+        LOG.debug(
+            "Failed to commit offsets of group {} before a rebalance: {}",
+            group,
+            failure.toString());
       }
       synchronized (this) {
         if (!closed) {

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.function.Supplier;
 import scala.concurrent.ExecutionContextExecutor;
 
-/** Makes readers members of groups. */
+/** A factory for group members. */
 public final class GroupMembers {
 
   private final MetadataService metadata;
@@ -22,11 +22,11 @@ public final class GroupMembers {
   }
 
   /**
-   * A member that has not joined yet.
+   * Creates a member that has not joined yet.
    *
-   * @param apis as the reader calls them
-   * @param sessionTimeoutMs after which the group counts it as gone; the coordinator has limits
-   * @param topics what it subscribes to, asked before each joining
+   * @param apis the Kafka APIs, called as the consumer's principal
+   * @param sessionTimeoutMs the session timeout, which must be within the coordinator's limits
+   * @param topics supplies the subscription before each join
    */
   public GroupMember member(
       KafkaApis apis,

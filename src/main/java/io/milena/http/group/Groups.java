@@ -28,16 +28,16 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** What is known of consumer groups, asked of the nodes that coordinate them. */
+/** Queries and modifies consumer groups through their coordinators. */
 public final class Groups {
 
-  /** The last versions that name topics instead of their ids. */
+  /** The last OffsetFetch and OffsetCommit version that identifies topics by name instead of ID. */
   private static final short VERSION_WITH_NAMES = 9;
 
-  /** A generation and member that stand for nobody: commits from outside of the group. */
+  /** The generation for commits by a client that is not a group member. */
   private static final int NO_GENERATION = -1;
 
-  /** In which partitions are listed. */
+  /** The order in which partitions are listed. */
   public static final Comparator<TopicPartition> ORDER =
       Comparator.comparing(TopicPartition::topic).thenComparingInt(TopicPartition::partition);
 
@@ -50,14 +50,14 @@ public final class Groups {
   /**
    * A committed offset.
    *
-   * @param offset to be read next
+   * @param offset the next offset to read
    */
   public record Committed(long offset, String metadata) {}
 
   /** A group and the node that coordinates it. */
   public record Coordinated(int node, DescribedGroup group) {}
 
-  /** Every group that there is, with its members. */
+  /** Returns all groups with their members. */
   public CompletionStage<List<Coordinated>> all() {
     CompletionStage<List<Coordinated>> all = CompletableFuture.completedFuture(List.of());
     for (int node : apis.liveNodes()) {
@@ -82,13 +82,13 @@ public final class Groups {
                     DescribeGroupsResponseData.class))
         .thenApply(described ->
             described.groups().stream()
-                // One that was deleted, or moved to another node, meanwhile.
+                // Skip groups that were deleted or moved in the meantime.
                 .filter(group -> group.errorCode() == Errors.NONE.code())
                 .map(group -> new Coordinated(node, group))
                 .toList());
   }
 
-  /** Those that this node coordinates. */
+  /** Lists the groups that this node coordinates. */
   public CompletionStage<List<ListedGroup>> listHere() {
     return listAt(apis.nodeId());
   }
@@ -102,12 +102,12 @@ public final class Groups {
         });
   }
 
-  /** The node that coordinates a group. */
+  /** Returns the ID of the group's coordinator. */
   public CompletionStage<Integer> coordinator(String group) {
     return apis.retrying(() -> apis.coordinator(group));
   }
 
-  /** A group with its members. */
+  /** Describes a group and its members. */
   public CompletionStage<DescribedGroup> describe(String group) {
     return apis.retrying(() -> describeOnce(group));
   }
@@ -119,7 +119,7 @@ public final class Groups {
                 () -> new HttpFailure(404, 404, "there is no consumer group " + group)));
   }
 
-  /** How many members a group has: none if there is no such group yet. */
+  /** Returns the number of members, or 0 if the group does not exist. */
   public CompletionStage<Integer> memberCount(String group) {
     return apis.retrying(() -> find(group))
         .thenApply(found -> found.map(each -> each.members().size()).orElse(0));
@@ -143,9 +143,9 @@ public final class Groups {
   }
 
   /**
-   * Committed offsets.
+   * Returns the committed offsets, omitting partitions without one.
    *
-   * @param partitions null for all that the group has committed; those it has not are left out
+   * @param partitions the partitions to fetch, or null for all
    */
   public CompletionStage<Map<TopicPartition, Committed>> committed(
       String group, @Nullable List<TopicPartition> partitions) {
@@ -167,7 +167,7 @@ public final class Groups {
         () -> apis.coordinator(group).thenCompose(coordinator -> fetch(coordinator, asked)));
   }
 
-  /** All that a group has committed; fails at once where this node does not coordinate it. */
+  /** Returns all committed offsets. Fails immediately if this node is not the coordinator. */
   public CompletionStage<Map<TopicPartition, Committed>> committedHere(String group) {
     return fetch(
         apis.nodeId(),
@@ -218,12 +218,12 @@ public final class Groups {
             }));
   }
 
-  /** Commits from outside of the group, which must have no members. */
+  /** Commits offsets without being a member. The group must be empty. */
   public CompletionStage<Void> commit(String group, Map<TopicPartition, Committed> offsets) {
     return apis.retrying(() -> commit(group, "", NO_GENERATION, offsets));
   }
 
-  /** Commits as a member. */
+  /** Commits offsets as a member. */
   CompletionStage<Void> commit(
       String group, String memberId, int generation, Map<TopicPartition, Committed> offsets) {
     Map<String, OffsetCommitRequestData.OffsetCommitRequestTopic> topics = new HashMap<>();

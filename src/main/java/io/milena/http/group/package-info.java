@@ -1,4 +1,4 @@
-/** Consumer groups, asked and joined from within. */
+/** In-process clients that query and join consumer groups. */
 @NullMarked
 package io.milena.http.group;
 

@@ -3,48 +3,47 @@ package io.milena.http.live;
 import java.time.Duration;
 
 /**
- * The CPU time that views may take: a token bucket that each open view fills with less than a
- * hundredth of a core, and all together with a twenty-fifth. So views of a large cluster move more
- * slowly, and cost no more. The lower half of the bucket is for those who open a view: people wait
- * for that.
+ * A token bucket that limits the CPU time of live views. Each open view adds less than 1% of a
+ * core, up to 4% in total, so views of a large cluster update less often instead of costing more.
+ * The lower half of the bucket is reserved for opening views, because a user waits for that.
  */
 final class Budget {
 
   static final Duration PAUSE_MIN = Duration.ofSeconds(1);
 
-  /** Less than the hundredth that a view may cost: sending it is not counted here. */
+  /** Below the 1% that a view may cost, because sending it is not counted here. */
   private static final double CORES_A_VIEW = 0.007;
 
   private static final double CORES_MAX = 0.04;
   private static final double FULL_NANOS = 4e9;
 
-  /** What was spent on opening views does not hold those that are open for longer. */
+  /** Caps the debt repaid per round, so that opening views does not stall those already open. */
   private static final int SLOWED_MAX = 2;
 
   private double nanos = FULL_NANOS;
   private double cores = CORES_MAX;
   private long filledAtNanos;
 
-  /** Times are monotonic. */
+  /** Creates a full bucket. All times are monotonic. */
   Budget(long nowNanos) {
     filledAtNanos = nowNanos;
   }
 
-  /** Whether another view may be opened now. */
+  /** Returns whether another view may be opened now. */
   boolean mayOpen(long nowNanos) {
     fill(nowNanos);
     return nanos > 0;
   }
 
-  /** Opening one took so long. */
+  /** Charges the CPU time of opening a view. */
   void opened(long cpuNanos) {
     nanos -= cpuNanos;
   }
 
   /**
-   * A round for all open views took so long.
+   * Charges the CPU time of updating all open views.
    *
-   * @return how long to wait before the next
+   * @return how long to wait before the next update
    */
   Duration moved(int views, long cpuNanos, long nowNanos) {
     fill(nowNanos);

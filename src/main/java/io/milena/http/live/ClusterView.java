@@ -20,8 +20,8 @@ import java.util.function.Predicate;
 import org.apache.kafka.common.acl.AclOperation;
 
 /**
- * The nodes with their load and disks, the last hour, partitions that move, and the worst of what
- * is wrong.
+ * The cluster overview: nodes with their load and disks, the last hour's history, reassignments and
+ * the most severe findings.
  */
 record ClusterView(Client client) implements View {
 
@@ -121,7 +121,7 @@ record ClusterView(Client client) implements View {
         .toList();
   }
 
-  /** By columns, as plots take it. */
+  /** Returns the load history in columns, the format that charts use. */
   private static ObjectNode history(Survey survey) {
     SortedMap<Long, Load> loads =
         Load.overTime(survey.reports().values().stream().map(NodeReport::history).toList());

@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.apache.kafka.common.acl.AclOperation;
 
-/** Everything that does not advance, and why. */
+/** The list of all findings, which report what is stalled and why. */
 record FindingsView(Client client, Paging<Finding> paging) implements View {
 
   private static final int NAMES_MAX = 8;
@@ -29,7 +29,7 @@ record FindingsView(Client client, Paging<Finding> paging) implements View {
     return Answers.object().set("findings", paging.page(wanted).json(FindingsView::json));
   }
 
-  /** Gives another view its findings. */
+  /** Adds findings to another view. */
   static void put(ObjectNode view, Stream<Finding> findings) {
     view.putArray("findings").addAll(findings.limit(LISTED_MAX).map(FindingsView::json).toList());
   }

@@ -21,10 +21,10 @@ import org.apache.kafka.common.resource.ResourceType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A group in the topics that a view shows.
+ * A group, restricted to the topics that a view shows.
  *
- * @param group with the offsets of these topics only
- * @param lag in offsets, including transaction markers; used for sorting
+ * @param group the group with only the offsets of these topics
+ * @param lag the lag in offsets, including transaction markers; used for sorting
  */
 record GroupRow(GroupStatus group, Predicate<String> topics, GroupLag lag) {
 
@@ -34,7 +34,7 @@ record GroupRow(GroupStatus group, Predicate<String> topics, GroupLag lag) {
     return new GroupRow(group.within(topics), topics, survey.lag(group, topics, Map.of()));
   }
 
-  /** As a client may see it. */
+  /** Returns the row restricted to the topics that the client may describe. */
   static GroupRow of(Survey survey, GroupStatus group, Client client) {
     return of(
         survey,
@@ -46,7 +46,7 @@ record GroupRow(GroupStatus group, Predicate<String> topics, GroupLag lag) {
     return group.groupId();
   }
 
-  /** Writes any of these rows; leaders are asked once for all of them. */
+  /** Returns a JSON writer for these rows, querying the leaders once for all of them. */
   static Function<GroupRow, ObjectNode> json(Observation observation, List<GroupRow> rows) {
     Map<Place, Backlog> backlogs =
         observation.backlogs(
@@ -82,7 +82,9 @@ record GroupRow(GroupStatus group, Predicate<String> topics, GroupLag lag) {
     return json;
   }
 
-  /** When the oldest batch was written that waits at any of these places; null for none. */
+  /**
+   * Returns the time of the oldest unconsumed batch at these positions, or null if there is none.
+   */
   static @Nullable Long oldestMs(Stream<Place> places, Map<Place, Backlog> backlogs) {
     return places
         .flatMap(place -> Stream.ofNullable(backlogs.get(place)))

@@ -29,8 +29,8 @@ import org.apache.kafka.common.resource.ResourceType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One group: its members and what each reads, its lag in each partition, and why it last
- * rebalanced.
+ * The view of one group: its members and their assignments, its lag per partition, and the causes
+ * of its recent rebalances.
  */
 record GroupView(Client client, String name, Paging<Reading> paging) implements View {
 
@@ -106,9 +106,9 @@ record GroupView(Client client, String name, Paging<Reading> paging) implements 
                 : new HttpFailure(
                     503,
                     503,
-                    "no coordinator tells of group "
+                    "group "
                         + name
-                        + " now, but not all of them answer: try again"));
+                        + " was not found, but some coordinators did not respond: try again"));
   }
 
   private List<Reading> readings(Survey survey, GroupStatus group) {

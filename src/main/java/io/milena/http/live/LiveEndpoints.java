@@ -27,9 +27,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends views as lines of JSON: the first has all fields, each further one those that have changed.
- * The next line is asked for once the connection has taken the last, so a reader that stalls costs
- * nothing.
+ * Streams views as lines of JSON. The first line has all fields, and later lines only the changed
+ * ones. The next line is computed only after the connection has accepted the previous one, so a
+ * stalled reader costs nothing.
  */
 public final class LiveEndpoints {
 
@@ -45,7 +45,7 @@ public final class LiveEndpoints {
     this.surveyor = new Surveyor(node);
   }
 
-  /** What it serves. */
+  /** Returns the endpoints. */
   public List<Endpoint> endpoints() {
     return List.of(
         endpoint("/live/cluster", ClusterView::new),
@@ -57,7 +57,7 @@ public final class LiveEndpoints {
         endpoint("/live/changes", _ -> LiveEndpoints::changes));
   }
 
-  /** For pages that have their facts from other resources: when to ask those again. */
+  /** Returns change indicators that tell pages when to reload data from other endpoints. */
   private static ObjectNode changes(Observation observation) {
     NodeReport.Partition schemas = observation.survey().partition(SchemaValidation.TOPIC, 0);
     return Answers.object().put("schemas_offset", schemas == null ? 0 : schemas.highWatermark());
@@ -77,7 +77,7 @@ public final class LiveEndpoints {
                 503,
                 503,
                 OPEN_MAX
-                    + " views are open at this node, which is all it serves: close some, or ask"
+                    + " views are open on this node, which is the maximum: close some, or use"
                     + " another node");
           }
           return surveyor
@@ -115,8 +115,8 @@ public final class LiveEndpoints {
                   open.incrementAndGet();
                   ended.whenComplete((_, failure) -> {
                     open.decrementAndGet();
-                    // Who comes again is told why.
-                    LOG.debug("a view ends", failure);
+                    // The client receives the error when it reconnects.
+                    LOG.debug("Live view closed", failure);
                   });
                   return nothing;
                 })

@@ -28,15 +28,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What views are made of: the newest {@link Survey}, and what is asked for or worked out only when
- * a view needs it. For the {@link Surveyor}'s thread.
+ * The data from which views are built: the latest {@link Survey}, plus data that is fetched or
+ * computed only when a view needs it. Use it only on the {@link Surveyor}'s thread.
  */
 final class Observation implements AutoCloseable {
 
   private static final Duration FRESH = Duration.ofMillis(500);
   private static final long HINDRANCES_EVERY_MS = 5_000;
 
-  /** Batches whose age is read for one survey, at most; the others follow with the next. */
+  /** The maximum number of batch ages read per snapshot. The rest are read for the next one. */
   private static final int AGES_READ_MAX = 5_000;
 
   private static final HindrancesClient.Told UNHINDERED =
@@ -53,18 +53,18 @@ final class Observation implements AutoCloseable {
   private HindrancesClient.Told told = UNHINDERED;
   private @Nullable List<Finding> findings;
 
-  /** A batch keeps its time: that is read once, and remembered while each survey asks for it. */
+  /** A batch's timestamp never changes, so it is cached as long as each snapshot uses it. */
   private Carried<Place, Measured> backlogs = new Carried<>(Map.of());
 
   private int agesRead;
 
-  /** By title, of findings that have no time of their own. */
+  /** When each finding without a time of its own was first seen, by title. */
   private Carried<String, Long> firstSeenMs = new Carried<>(Map.of());
 
   /** A backlog, and the lag in offsets when it was requested. */
   private record Measured(Backlog backlog, long offsets) {}
 
-  /** What was needed for the last survey, and is for this one. */
+  /** A cache whose entries survive only if they are used for consecutive snapshots. */
   private record Carried<K, V>(Map<K, V> last, Map<K, V> now) {
     Carried(Map<K, V> last) {
       this(last, new HashMap<>());
@@ -82,13 +82,13 @@ final class Observation implements AutoCloseable {
     begin();
   }
 
-  /** Who has just made a topic must find it. */
+  /** Returns whether the snapshot is old or metadata has changed, so new topics appear at once. */
   boolean isStale() {
     return node.clock().monotonicNanos() - surveyedNanos > FRESH.toNanos()
         || survey.image().appliedIndex() != node.metadata().image().appliedIndex();
   }
 
-  /** Surveys anew. */
+  /** Takes a new snapshot. */
   void advance() {
     survey = surveyAfter(survey);
     begin();
@@ -106,7 +106,7 @@ final class Observation implements AutoCloseable {
     firstSeenMs = new Carried<>(firstSeenMs.now());
     agesRead = 0;
     findings = null;
-    // Nodes take half a second to see what stands still: a later survey has their answer.
+    // Nodes need half a second to detect stalls, so a later snapshot uses their response.
     if (!survey.suspectsHindrances()) {
       asked = CompletableFuture.completedFuture(UNHINDERED);
       told = UNHINDERED;
@@ -123,14 +123,14 @@ final class Observation implements AutoCloseable {
     return survey;
   }
 
-  /** Name of the Kafka listener whose addresses are shown. */
+  /** Returns the name of the Kafka listener whose addresses are shown. */
   String listener() {
     return node.listener();
   }
 
   /**
-   * Of those places before which records wait, as far as leaders tell. Only their times are
-   * current.
+   * Returns the backlogs of the positions that have unconsumed records, as far as their leaders
+   * report them. Only the timestamps in the result are guaranteed to be current.
    */
   Map<Place, Backlog> backlogs(List<Place> places) {
     Map<Place, Backlog> found = new HashMap<>();
@@ -159,7 +159,7 @@ final class Observation implements AutoCloseable {
     return found;
   }
 
-  /** Whether the oldest batch that waits is still the same. */
+  /** Returns whether the oldest unconsumed batch is still the same. */
   private static boolean isCurrent(Measured known, Place place, NodeReport.Partition led) {
     return known.offsets() == led.lag(place.committed())
         || (known.backlog().oldestMs() != Backlog.NONE
@@ -171,15 +171,16 @@ final class Observation implements AutoCloseable {
         survey.image(), node.identity().staticConfig(), told.hindrances());
   }
 
-  /** What is the matter with a group. */
+  /** Returns the finding for a group, if it has a problem. */
   Optional<Finding> finding(GroupStatus group, Predicate<String> topics) {
     return new GroupDiagnosis(survey, standstills, this::backlogs).of(group, topics);
   }
 
   /**
-   * What is the matter with a topic.
+   * Returns the findings for a topic.
    *
-   * @param withTransactions which name other topics, and their producers
+   * @param withTransactions whether to include transactions, which reveal other topics and their
+   *     producers
    */
   List<Finding> findings(TopicImage topic, boolean withTransactions) {
     return dated(
@@ -189,7 +190,7 @@ final class Observation implements AutoCloseable {
                 .filter(each -> withTransactions && each.names().contains(topic.name()))));
   }
 
-  /** Of the whole cluster, the worst first. */
+  /** Returns the findings for the whole cluster, most severe first. */
   List<Finding> findings() {
     if (findings == null) {
       ChangeTimes times = node.reporter().changeTimes();

@@ -14,17 +14,17 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which rows of a table are wanted: the query's {@code filter}, {@code sort}, {@code offset} and
- * {@code limit}.
+ * The selection of table rows by the query parameters {@code filter}, {@code sort}, {@code offset}
+ * and {@code limit}.
  *
- * @param filter what names are to contain, in lower case
+ * @param filter the text that names must contain, in lower case
  */
 record Paging<R>(String filter, Comparator<R> order, int offset, int limit) {
 
   private static final int LIMIT_DEFAULT = 50;
   private static final int LIMIT_MAX = 200;
 
-  /** The wanted rows, and how many there are in all. */
+  /** The selected rows and the total number of rows. */
   record Page<R>(int total, int offset, List<R> rows) {
 
     ObjectNode json(Function<R, ObjectNode> row) {
@@ -35,9 +35,11 @@ record Paging<R>(String filter, Comparator<R> order, int offset, int limit) {
   }
 
   /**
-   * @param natural the order without {@code sort}, and of rows that are equal by it
-   * @param columns what {@code sort} may name, with a minus before it for the largest first
-   * @throws HttpFailure 400, for another
+   * Parses the query parameters.
+   *
+   * @param natural the default order, which also breaks ties
+   * @param columns the valid values of {@code sort}; a minus prefix sorts in descending order
+   * @throws HttpFailure 400 for an unknown column
    */
   static <R> Paging<R> of(
       Exchange exchange, Comparator<R> natural, Map<String, Comparator<R>> columns) {
@@ -48,7 +50,7 @@ record Paging<R>(String filter, Comparator<R> order, int offset, int limit) {
       Comparator<R> column = columns.get(sort.substring(descends ? 1 : 0));
       if (column == null) {
         throw HttpFailure.badRequest(
-            "sort is '%s': say one of %s, with a minus for the largest first"
+            "sort is '%s': specify one of %s, with a minus prefix for descending order"
                 .formatted(sort, String.join(", ", new TreeSet<>(columns.keySet()))));
       }
       order = (descends ? column.reversed() : column).thenComparing(natural);
@@ -60,7 +62,7 @@ record Paging<R>(String filter, Comparator<R> order, int offset, int limit) {
         (int) exchange.queryLong("limit", LIMIT_DEFAULT, 1, LIMIT_MAX));
   }
 
-  /** By a number that may not be known; those come first. */
+  /** Returns a comparator by a nullable number, with nulls first. */
   static <R, N extends Comparable<N>> Comparator<R> by(Function<R, @Nullable N> number) {
     return Comparator.comparing(number, Comparator.nullsFirst(Comparator.naturalOrder()));
   }
@@ -69,7 +71,9 @@ record Paging<R>(String filter, Comparator<R> order, int offset, int limit) {
     return filter.isEmpty() || name.toLowerCase(Locale.ROOT).contains(filter);
   }
 
-  /** An offset behind the end, as rows have gone, gives the last page. */
+  /**
+   * Returns a page. An offset beyond the end, for example after deletions, selects the last page.
+   */
   Page<R> page(Stream<R> rows) {
     List<R> all = rows.sorted(order).toList();
     int from = offset < all.size() ? offset : Math.max(0, all.size() - 1) / limit * limit;

@@ -17,12 +17,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Surveys the cluster for as long as somebody waits for a view, within a {@link Budget}. All of
- * that runs on one thread, which ends, as all memory of it does, soon after the last one has gone.
+ * Takes cluster snapshots, within a {@link Budget}, while any client is waiting for a view. All
+ * work runs on one thread. The thread and its data are released soon after the last client leaves.
  */
 final class Surveyor {
 
-  /** Who goes from one page to the next finds the rates still known. */
+  /** The idle rounds for which data is retained, so that rates survive navigation between pages. */
   private static final int IDLE_ROUNDS_MAX = 5;
 
   private record Order<T>(Function<Observation, T> view, CompletableFuture<T> answer) {
@@ -52,7 +52,9 @@ final class Surveyor {
     thread.allowCoreThreadTimeOut(true);
   }
 
-  /** A view at once. Fails as it does, or with 503 where the budget is spent. */
+  /**
+   * Computes a view immediately. Fails if the view fails, or with 503 if the budget is exhausted.
+   */
   <T> CompletionStage<T> now(Function<Observation, T> view) {
     Order<T> order = new Order<>(view, new CompletableFuture<>());
     thread.execute(() -> {
@@ -73,7 +75,7 @@ final class Surveyor {
     return order.answer();
   }
 
-  /** A view after the next survey. */
+  /** Computes a view after the next snapshot. */
   <T> CompletionStage<T> next(Function<Observation, T> view) {
     Order<T> order = new Order<>(view, new CompletableFuture<>());
     thread.execute(() -> {
@@ -118,8 +120,8 @@ final class Surveyor {
       throw new HttpFailure(
           503,
           503,
-          "this node's heap is nearly full, and records come first: look at another node, or start"
-              + " it with a larger MILENA_HEAP");
+          "live views are suspended because this node's heap is nearly full: use another node, or"
+              + " start it with a larger MILENA_HEAP");
     }
     idleRounds = 0;
     if (observation == null) {

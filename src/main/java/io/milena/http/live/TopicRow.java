@@ -12,11 +12,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A topic's figures, summed over the partitions whose leaders have told them.
+ * A topic's statistics, summed over the partitions whose leaders have reported.
  *
- * @param records offsets that can be read: compaction and transactions make them fewer records
- * @param written offsets that there ever were
- * @param sizeBytes of one replica of each partition
+ * @param records the number of readable offsets; with compaction or transactions there are fewer
+ *     records
+ * @param written the number of offsets ever written
+ * @param sizeBytes the size of one replica of each partition
  * @param isReported whether any leader has reported; otherwise the sums are unknown, not zero
  */
 record TopicRow(

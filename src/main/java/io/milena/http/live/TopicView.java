@@ -21,8 +21,8 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * One topic: its partitions, the groups that read it and, for who may describe the cluster, its
- * clients.
+ * The view of one topic: its partitions, the groups that read it and, for users who may describe
+ * the cluster, its clients.
  */
 record TopicView(Client client, String name, Paging<PartitionImage> paging) implements View {
 
@@ -55,7 +55,7 @@ record TopicView(Client client, String name, Paging<PartitionImage> paging) impl
     return view;
   }
 
-  /** Where a partition is, and where it is going. */
+  /** Returns a partition's current replicas and any reassignment in progress. */
   static ObjectNode placement(MetadataImage image, PartitionImage partition) {
     ReplicaSetImage set = image.replicaSetOf(partition);
     ObjectNode json =
@@ -95,7 +95,7 @@ record TopicView(Client client, String name, Paging<PartitionImage> paging) impl
     return rows.stream().map(GroupRow.json(observation, rows)).toList();
   }
 
-  /** Those seen last, in an order that does not change with each request of theirs. */
+  /** Returns the most recently seen clients, in an order that is stable between their requests. */
   private static List<ObjectNode> clients(Survey survey, List<Traffic.Use> uses) {
     return uses.stream()
         .sorted(Comparator.comparingLong(Traffic.Use::lastMs).reversed())

@@ -17,7 +17,7 @@ import org.apache.kafka.common.resource.ResourceType;
 /**
  * The topics that the client may describe.
  *
- * @param withInternal also those whose name begins with an underscore
+ * @param withInternal whether to include topics whose name starts with an underscore
  */
 record TopicsView(Client client, boolean withInternal, Paging<TopicRow> paging) implements View {
 

@@ -3,16 +3,19 @@ package io.milena.http.live;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 
 /**
- * What one page shows to one client, as JSON. Rights are checked each time: they may be taken away.
+ * The JSON data of one console page for one client. Permissions are checked on every update,
+ * because they can be revoked.
  */
 interface View {
 
-  /** Of what is not paged, a view has so many at most. */
+  /** The maximum length of a list that is not paged. */
   int LISTED_MAX = 100;
 
   /**
-   * @throws HttpFailure where there is no such thing, or no longer
-   * @throws org.apache.kafka.common.errors.AuthorizationException where the client may not see it
+   * Computes the view.
+   *
+   * @throws HttpFailure if the resource does not exist or was deleted
+   * @throws org.apache.kafka.common.errors.AuthorizationException if the client may not see it
    */
   ObjectNode of(Observation observation);
 }

@@ -1,6 +1,6 @@
 /**
- * {@code /live/...}: views of the cluster that move by themselves, for the console. One survey
- * serves all who look; nothing is done while nobody does.
+ * The {@code /live/...} endpoints: automatically updating views of the cluster for the console. One
+ * snapshot serves all viewers, and no work is done while there are none.
  */
 @NullMarked
 package io.milena.http.live;

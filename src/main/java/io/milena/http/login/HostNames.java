@@ -11,15 +11,15 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * The names by which a port may be asked for. Against DNS rebinding: any web site can have its own
- * name mean 127.0.0.1, and browsers then let its pages use a port there as their own. They do send
- * that name as {@code Host}, though.
+ * Validates the {@code Host} header to prevent DNS rebinding. Any website can resolve its own name
+ * to 127.0.0.1, and browsers then treat a local port as the same origin, but they still send that
+ * name as {@code Host}.
  */
 public final class HostNames {
 
   private static final String ANY = "*";
 
-  /** What no DNS server decides about: IP addresses, and the names of RFC 6761, section 6.3. */
+  /** Names that do not depend on DNS: IP addresses and the names of RFC 6761, section 6.3. */
   private static final Pattern FIXED =
       Pattern.compile("[0-9.]*|\\[[0-9a-f:.]+]|([a-z0-9.-]+\\.)?localhost");
 
@@ -28,8 +28,8 @@ public final class HostNames {
   private HostNames() {}
 
   /**
-   * Unless names are configured, any will do where a login or a certificate keeps such pages out,
-   * or where other machines come, by names that the node cannot know.
+   * Returns the allowed names. If none are configured, any name is allowed when authentication or
+   * TLS already blocks such pages, or when remote clients may use names that the node cannot know.
    */
   public static HostNames of(
       HttpSettings settings, InetSocketAddress address, boolean isLoginRequired) {
@@ -45,7 +45,7 @@ public final class HostNames {
     return known;
   }
 
-  /** Refuses a request for another name with 403. */
+  /** Rejects a request for any other host name with 403. */
   public void check(HttpRequest request) {
     if (names.contains(ANY)) {
       return;
@@ -58,7 +58,7 @@ public final class HostNames {
       throw new HttpFailure(
           403,
           403,
-          "this port does not answer to the name %1$s, which could be any web site's: use localhost or an IP address or, if the name is yours, start the node with -o milena.http-port.hosts=%1$s"
+          "the host name %1$s is not allowed on this port, to prevent DNS rebinding: use localhost or an IP address or, if the name is yours, start the node with -o milena.http-port.hosts=%1$s"
               .formatted(name));
     }
   }

@@ -30,18 +30,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Says who the clients of the port are: by Basic (RFC 7617) with a password, or by Bearer (RFC
- * 6750) with an OAuth token, in each request, or else by the certificate of the connection. Nothing
- * else counts, such as a cookie. Thread-safe.
+ * Authenticates HTTP clients by a Basic password (RFC 7617) or an OAuth Bearer token (RFC 6750) in
+ * each request, or otherwise by the connection's client certificate. Other credentials, such as
+ * cookies, are ignored. This class is thread-safe.
  */
 public final class HttpLogins {
 
   private static final Logger LOG = LoggerFactory.getLogger(HttpLogins.class);
 
-  /** {@code error_code} of who is not logged in, as the REST Proxy has it. */
+  /** The REST Proxy's {@code error_code} for an unauthenticated request. */
   private static final int NOT_LOGGED_IN = 40101;
 
-  /** How long a connection need not have the same login checked again. */
+  /** How long verified credentials are cached per connection. */
   private static final Duration REMEMBERED = Duration.ofMinutes(1);
 
   private static final byte[] NO_LOGIN = {};
@@ -55,8 +55,11 @@ public final class HttpLogins {
   private final AtomicBoolean hasWarned = new AtomicBoolean();
 
   /**
-   * @param users who may log in; null where nobody is asked who they are
-   * @param isRequired whether one has to log in; otherwise who does not is ANONYMOUS
+   * Creates an authenticator.
+   *
+   * @param users verifies credentials; null if authentication is disabled
+   * @param isRequired whether authentication is required; otherwise clients without credentials are
+   *     ANONYMOUS
    */
   public HttpLogins(@Nullable RequestLogins users, boolean isRequired, Clock clock, PeerLog log) {
     this.users = users;
@@ -65,12 +68,12 @@ public final class HttpLogins {
     this.log = log;
   }
 
-  /** Whether anybody is asked who they are; if not, what they say of it is passed over. */
+  /** Returns whether authentication is enabled. If it is not, credentials are ignored. */
   public boolean areOn() {
     return users != null;
   }
 
-  /** How one logs in: values of {@code WWW-Authenticate}. */
+  /** Returns the values of the {@code WWW-Authenticate} header. */
   public List<String> challenges() {
     List<String> challenges = new ArrayList<>();
     if (users != null) {
@@ -82,35 +85,35 @@ public final class HttpLogins {
     return challenges;
   }
 
-  /** The answer to who has to log in first. */
+  /** Returns the 401 error that tells a client to authenticate. */
   public HttpFailure loginFirst(String why) {
     return new HttpFailure(
         401,
         NOT_LOGGED_IN,
         why
-            + ": log in with a user's name and password (curl -u NAME)"
+            + ": authenticate with a username and password (curl -u NAME)"
             + (users != null && users.takesTokens() ? " or with an OAuth token" : ""));
   }
 
-  /** For a connection that has just begun. */
+  /** Creates the authentication state for a new connection. */
   public OfConnection begin(HttpSocket socket) {
     return new OfConnection(socket);
   }
 
-  /** Whether it matters for a request who sends it, and says who that is. */
+  /** Returns whether authentication is enabled and the request has credentials or a certificate. */
   public boolean isUsed(HttpRequest request, HttpSocket socket) {
     return areOn()
         && (request.getHeader("Authorization").isPresent()
             || !socket.principal().equals(KafkaPrincipal.ANONYMOUS));
   }
 
-  /** The logins of one connection, whose requests come one after the other. */
+  /** The authentication state of one connection, whose requests are handled sequentially. */
   public final class OfConnection {
 
     private final HttpSocket socket;
     private final InetSocketAddress peer;
 
-    /** Digest of the last login that was right, and whose it was. */
+    /** The digest of the last valid credentials, followed by their principal. */
     private byte[] known = NO_LOGIN;
 
     private KafkaPrincipal principal = KafkaPrincipal.ANONYMOUS;
@@ -125,10 +128,10 @@ public final class HttpLogins {
     }
 
     /**
-     * Who sends a request.
+     * Authenticates a request.
      *
-     * @return fails with an {@link HttpFailure}: with 401 for a wrong login, after a while, and for
-     *     none where one is needed
+     * @return the principal; fails with a 401 {@link HttpFailure} if required credentials are
+     *     missing or, after a delay, if they are invalid
      */
     public CompletableFuture<KafkaPrincipal> of(HttpRequest request) {
       String login = request.getHeader("Authorization").map(HttpHeader::value).orElse("");
@@ -148,7 +151,7 @@ public final class HttpLogins {
         }
       }
       if (login.isEmpty()) {
-        return CompletableFuture.failedFuture(loginFirst("nobody is served here without a name"));
+        return CompletableFuture.failedFuture(loginFirst("authentication is required"));
       }
       byte[] digest = digest(login);
       if (MessageDigest.isEqual(digest, known) && clock.monotonicNanos() - knownUntilNanos < 0) {
@@ -173,7 +176,7 @@ public final class HttpLogins {
             });
       } catch (RejectedExecutionException full) {
         return CompletableFuture.failedFuture(
-            new HttpFailure(503, 503, "too many log in at this moment: try again"));
+            new HttpFailure(503, 503, "too many authentication requests are pending: try again"));
       }
     }
 
@@ -207,21 +210,21 @@ public final class HttpLogins {
           new Verdict(
               null,
               0,
-              "its Authorization is neither Basic with NAME:PASSWORD"
+              "its Authorization header is neither Basic with NAME:PASSWORD"
                   + (users.takesTokens()
                       ? " nor Bearer with a token"
-                      : ", nor are there tokens to log in by: add OAUTHBEARER to"
-                          + " sasl.enabled.mechanisms")));
+                      : " nor another enabled scheme: to accept tokens, add OAUTHBEARER to"
+                            + " sasl.enabled.mechanisms")));
     }
 
-    /** Told late, so that guessing takes time. */
+    /** Fails the authentication after a delay, to slow down password guessing. */
     private CompletableFuture<KafkaPrincipal> refused(RequestLogins users, String why) {
-      log.warn(peer.getHostString(), "An HTTP client at %s is refused: %s".formatted(peer, why));
+      log.warn(peer.getHostString(), "Rejected HTTP client at %s: %s".formatted(peer, why));
       Executor late =
           CompletableFuture.delayedExecutor(users.failureDelayMs(), TimeUnit.MILLISECONDS);
       return CompletableFuture.supplyAsync(
           () -> {
-            throw loginFirst("the login is wrong");
+            throw loginFirst("invalid credentials");
           },
           late);
     }
@@ -231,8 +234,8 @@ public final class HttpLogins {
           && !peer.getAddress().isLoopbackAddress()
           && hasWarned.compareAndSet(false, true)) {
         LOG.warn(
-            "Passwords come by plain HTTP (first from {}), where others may read them: set"
-                + " milena.http to https://HOST:PORT, or have a proxy speak TLS",
+            "Passwords are being sent over plain HTTP (first from {}), where they can be"
+                + " intercepted: set milena.http to https://HOST:PORT, or terminate TLS in a proxy",
             peer.getHostString());
       }
     }
@@ -250,7 +253,7 @@ public final class HttpLogins {
     try {
       return MessageDigest.getInstance("SHA-256").digest(login.getBytes(StandardCharsets.UTF_8));
     } catch (NoSuchAlgorithmException impossible) {
-      throw new IllegalStateException("every Java has SHA-256", impossible);
+      throw new IllegalStateException("SHA-256 is not available", impossible);
     }
   }
 }

@@ -23,7 +23,10 @@ import org.apache.kafka.common.message.DescribeUserScramCredentialsResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 
-/** {@code /users}: who has a password. By the Kafka APIs for SCRAM, in the client's name. */
+/**
+ * Serves {@code /users}, which manages passwords through the Kafka SCRAM APIs as the client's
+ * principal.
+ */
 public final class UserEndpoints {
 
   private final HttpNode node;
@@ -34,7 +37,7 @@ public final class UserEndpoints {
     this.bodies = bodies;
   }
 
-  /** What it serves. */
+  /** Returns the endpoints. */
   public List<Endpoint> endpoints() {
     return List.of(
         new Endpoint("GET", "/users", UserEndpoints::list),
@@ -65,7 +68,7 @@ public final class UserEndpoints {
   }
 
   private CompletionStage<HttpResponse> setPassword(Exchange exchange) {
-    // Before anything is hashed, which is slow by design.
+    // Authorize before hashing, which is deliberately slow.
     exchange.client().requireOnCluster(AclOperation.ALTER);
     return bodies
         .json(exchange)

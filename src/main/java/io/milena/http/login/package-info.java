@@ -1,4 +1,4 @@
-/** Who the clients of the HTTP port are. */
+/** Authentication of HTTP clients. */
 @NullMarked
 package io.milena.http.login;
 

@@ -9,7 +9,7 @@ import io.milena.metadata.image.TopicImage;
 import io.prometheus.metrics.model.registry.MultiCollector;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 
-/** The cluster as this node knows it, and how far this node's start has come. */
+/** Collects metrics on this node's view of the cluster and on its startup progress. */
 final class ClusterCollector implements MultiCollector {
 
   private final HttpNode node;
@@ -32,27 +32,29 @@ final class ClusterCollector implements MultiCollector {
     }
     HttpNode.Readiness readiness = node.readiness().get();
     return MetricSnapshots.of(
-        new Samples("milena_ready", "1 once the Kafka listeners serve")
+        new Samples("milena_ready", "1 once the Kafka listeners are serving")
             .add(readiness.ready() ? 1 : 0)
             .gauge(),
-        new Samples("milena_logs_opened", "Partition logs that were opened at the start")
+        new Samples("milena_logs_opened", "Partition logs opened at startup")
             .add(readiness.openedLogs())
             .gauge(),
-        new Samples("milena_logs_all", "Partition logs that there are to open")
+        new Samples("milena_logs_all", "Partition logs to open at startup")
             .add(readiness.allLogs())
             .gauge(),
         new Samples("milena_topics", "Topics in the cluster")
             .add(image.topicsByName().size())
             .gauge(),
         new Samples("milena_partitions", "Partitions in the cluster").add(partitions).gauge(),
-        new Samples("milena_offline_partitions", "Partitions in the cluster that nobody leads")
+        new Samples("milena_offline_partitions", "Partitions in the cluster without a leader")
             .add(leaderless)
             .gauge(),
-        new Samples("milena_leaders_placed_by_load", "Replica sets whose leader the load decided")
+        new Samples(
+                "milena_leaders_placed_by_load",
+                "Replica sets whose leader was chosen by load balancing")
             .add(image.replicaSets().values().stream().filter(ReplicaSetImage::isPlaced).count())
             .gauge(),
-        new Samples("milena_nodes", "Nodes that are registered").add(image.nodes().size()).gauge(),
-        new Samples("milena_nodes_fenced", "Nodes that are registered, and fenced")
+        new Samples("milena_nodes", "Registered nodes").add(image.nodes().size()).gauge(),
+        new Samples("milena_nodes_fenced", "Registered nodes that are fenced")
             .add(image.nodes().values().stream().filter(NodeImage::fenced).count())
             .gauge(),
         new Samples(

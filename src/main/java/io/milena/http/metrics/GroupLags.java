@@ -28,9 +28,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How far the groups that this node coordinates are behind, whoever leads the partitions: in
- * records, and in seconds since the oldest batch was written that they have not read. What cannot
- * be asked for now stays as it was for up to {@value #KEPT_SECONDS} s.
+ * Collects the lag of the groups that this node coordinates, wherever their partitions are led. Lag
+ * is reported in records and as the age in seconds of the oldest unconsumed batch. If a value
+ * cannot be refreshed, the previous one is reported for up to {@value #KEPT_SECONDS} s.
  */
 final class GroupLags implements MultiCollector {
 
@@ -39,7 +39,7 @@ final class GroupLags implements MultiCollector {
   private static final int KEPT_SECONDS = 60;
   private static final int GROUPS_MAX = 1_000;
 
-  /** A scrape does not wait longer: it tells what it knows. */
+  /** How long a scrape waits for a refresh before it reports the cached values. */
   private static final Duration PATIENCE = Duration.ofSeconds(1);
 
   private final HttpNode node;
@@ -56,9 +56,7 @@ final class GroupLags implements MultiCollector {
 
   private record Reading(String group, TopicPartition partition) {}
 
-  /**
-   * @param atNanos when it was measured
-   */
+  /** A backlog and the monotonic time at which it was measured. */
   private record Lag(Backlog backlog, long atNanos) {
 
     boolean isKept(long nowNanos) {
@@ -74,9 +72,9 @@ final class GroupLags implements MultiCollector {
   }
 
   /**
-   * Measures again unless that was done just now.
+   * Refreshes the lags unless they are recent.
    *
-   * @return completes once that is done, or could not be in time; never fails
+   * @return a stage that completes after the refresh or a timeout; it never fails
    */
   CompletionStage<Void> refresh() {
     long now = node.clock().monotonicNanos();
@@ -91,13 +89,13 @@ final class GroupLags implements MultiCollector {
         .thenCompose(this::measure)
         .<Void>handle((_, failure) -> {
           if (failure != null) {
-            LOG.debug("the lags of groups cannot be measured: {}", failure.toString());
+            LOG.debug("Failed to measure consumer group lag: {}", failure.toString());
           }
           refreshing.set(false);
           return null;
         })
         .toCompletableFuture()
-        .copy() // Else what is to be done at the end would not be, once the time is up.
+        .copy() // Time out a copy, so that the handler above still runs.
         .completeOnTimeout(null, PATIENCE.toMillis(), TimeUnit.MILLISECONDS);
   }
 
@@ -124,7 +122,7 @@ final class GroupLags implements MultiCollector {
   private CompletionStage<Map<Reading, Place>> committed(List<String> measured) {
     CompletionStage<Map<Reading, Place>> all = CompletableFuture.completedFuture(new HashMap<>());
     for (String group : measured) {
-      // One after the other: this is no reason to keep the coordinator busy.
+      // Query sequentially, to limit the load on the coordinator.
       all = all.thenCompose(places -> add(group, places));
     }
     return all;
@@ -139,7 +137,7 @@ final class GroupLags implements MultiCollector {
                 places.put(
                     new Reading(group, partition), new Place(partition, committed.offset())));
           } else {
-            LOG.debug("group {} does not tell its offsets: {}", group, failure.toString());
+            LOG.debug("Failed to fetch the offsets of group {}: {}", group, failure.toString());
           }
           return places;
         });
@@ -200,7 +198,7 @@ final class GroupLags implements MultiCollector {
     Samples seconds =
         new Samples(
             "milena_group_lag_seconds",
-            "Time since the oldest batch was written that a group has not committed yet");
+            "Age of the oldest batch that a group has not committed yet");
     long nowMs = node.clock().wallClockMs();
     long nowNanos = node.clock().monotonicNanos();
     lags.forEach((reading, lag) -> {

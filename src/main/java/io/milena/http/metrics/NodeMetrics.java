@@ -32,9 +32,8 @@ import java.util.function.LongSupplier;
 import org.apache.kafka.common.acl.AclOperation;
 
 /**
- * {@code GET /metrics}. Micrometer keeps what is about the process and about HTTP; what is about
- * the node and its partitions is read from the published views when Prometheus asks, and costs
- * nothing between.
+ * Serves {@code GET /metrics}. Micrometer maintains the process and HTTP metrics. Node and
+ * partition metrics are read from the published views during a scrape, and cost nothing otherwise.
  */
 public final class NodeMetrics implements RequestMeter {
 
@@ -46,7 +45,7 @@ public final class NodeMetrics implements RequestMeter {
           .map(seconds -> Duration.ofNanos(Math.round(seconds * 1e9)))
           .toArray(Duration[]::new);
 
-  /** Micrometer itself refers weakly to what it measures. */
+  /** Strong references to the measured objects, which Micrometer only references weakly. */
   private final List<Object> kept = new CopyOnWriteArrayList<>();
 
   private final GroupLags lags;
@@ -55,7 +54,7 @@ public final class NodeMetrics implements RequestMeter {
   private final PrometheusMeterRegistry registry =
       new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
 
-  // Closed with the process: it listens to the garbage collector for as long as the node lives.
+  // JvmGcMetrics is never closed, because it is needed for the lifetime of the process.
   @SuppressWarnings("resource")
   public NodeMetrics(HttpNode node, KafkaApis apis, Groups groups) {
     lags = new GroupLags(node, groups);
@@ -74,7 +73,7 @@ public final class NodeMetrics implements RequestMeter {
     registry.getPrometheusRegistry().register(quorum);
   }
 
-  /** What it serves. */
+  /** Returns the endpoints. */
   public List<Endpoint> endpoints() {
     return List.of(
         new Endpoint(
@@ -103,7 +102,7 @@ public final class NodeMetrics implements RequestMeter {
             }));
   }
 
-  /** Counts the port's open connections, and what comes and goes on them. */
+  /** Registers the metrics for open connections and their traffic. */
   public void connections(IntSupplier open, HttpTraffic traffic) {
     kept.add(open);
     kept.add(traffic);
@@ -114,11 +113,11 @@ public final class NodeMetrics implements RequestMeter {
         .description("Bytes received by the HTTP port")
         .register(registry);
     FunctionCounter.builder("milena.http.sent.bytes", traffic, HttpTraffic::sent)
-        .description("Bytes sent by the HTTP port, those of segment files included")
+        .description("Bytes sent by the HTTP port, including segment files")
         .register(registry);
   }
 
-  /** Counts the streams that are open, and what they have sent. */
+  /** Registers the metrics for open streams and the records that they send. */
   public void streams(IntSupplier open, LongSupplier records) {
     kept.add(open);
     kept.add(records);
@@ -133,7 +132,7 @@ public final class NodeMetrics implements RequestMeter {
   @Override
   public void answered(String method, String pattern, int status, long startNanos) {
     Timer.builder("milena.http.requests")
-        .description("HTTP requests, until their answer begins")
+        .description("Time from an HTTP request to the start of its response")
         .tag("method", method)
         .tag("resource", pattern)
         .tag("status", Integer.toString(status))
@@ -142,7 +141,7 @@ public final class NodeMetrics implements RequestMeter {
         .record(System.nanoTime() - startNanos, TimeUnit.NANOSECONDS);
   }
 
-  /** For what else has something to count. */
+  /** Returns the registry, for registering additional metrics. */
   public PrometheusMeterRegistry registry() {
     return registry;
   }

@@ -15,7 +15,7 @@ import java.util.EnumMap;
 import java.util.Locale;
 import java.util.Map;
 
-/** The partition replicas of this node, each by topic and partition. */
+/** Collects metrics on this node's replicas, labeled by topic and partition. */
 final class PartitionCollector implements MultiCollector {
 
   private final HttpNode node;
@@ -31,20 +31,24 @@ final class PartitionCollector implements MultiCollector {
         new Samples("milena_partition_log_start_offset", "First offset that can be read");
     Samples ends = new Samples("milena_partition_log_end_offset", "Next offset to be assigned");
     Samples watermarks =
-        new Samples("milena_partition_high_watermark", "End of what consumers may read");
+        new Samples(
+            "milena_partition_high_watermark",
+            "High watermark: the end offset visible to consumers");
     Samples stable =
         new Samples(
             "milena_partition_last_stable_offset",
-            "End of what consumers of committed transactions may read");
-    Samples leaders = new Samples("milena_partition_leader", "1 where this node leads");
-    Samples epochs = new Samples("milena_partition_leader_epoch", "Version of the leadership");
+            "Last stable offset: the end offset visible to read_committed consumers");
+    Samples leaders = new Samples("milena_partition_leader", "1 if this node is the leader");
+    Samples epochs = new Samples("milena_partition_leader_epoch", "Leader epoch");
     Samples served =
         new Samples(
             "milena_partition_served_cpu_seconds",
             "CPU for clients of the partition, estimated from bytes and requests, while led here");
     Samples inSync =
-        new Samples("milena_partition_in_sync_replicas", "In-sync replicas, told by the leader");
-    Samples assigned = new Samples("milena_partition_replicas", "Assigned replicas, by the leader");
+        new Samples(
+            "milena_partition_in_sync_replicas", "In-sync replicas, reported by the leader");
+    Samples assigned =
+        new Samples("milena_partition_replicas", "Assigned replicas, reported by the leader");
     Map<ReplicaRole, Integer> roles = new EnumMap<>(ReplicaRole.class);
     for (ReplicaRole role : ReplicaRole.values()) {
       roles.put(role, 0);
@@ -82,7 +86,7 @@ final class PartitionCollector implements MultiCollector {
                 : 0;
       }
     }
-    Samples byRole = new Samples("milena_replicas", "Replicas on this node, by what they are");
+    Samples byRole = new Samples("milena_replicas", "Replicas on this node, by role");
     roles.forEach((role, count) ->
         byRole.add(count, Labels.of("role", role.name().toLowerCase(Locale.ROOT))));
     return MetricSnapshots.of(

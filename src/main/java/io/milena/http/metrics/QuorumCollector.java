@@ -18,13 +18,13 @@ import org.apache.kafka.common.message.DescribeQuorumResponseData.ReplicaState;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The metadata group, which is a Raft group, as its leader describes it. */
+/** Collects metrics on the Raft metadata quorum, as described by its leader. */
 final class QuorumCollector implements MultiCollector {
 
   private static final Logger LOG = LoggerFactory.getLogger(QuorumCollector.class);
   private static final Duration FRESH = Duration.ofSeconds(5);
 
-  /** A scrape does not wait longer: it tells what it knows. */
+  /** How long a scrape waits for a refresh before it reports the cached values. */
   private static final Duration PATIENCE = Duration.ofSeconds(1);
 
   private final HttpNode node;
@@ -40,9 +40,9 @@ final class QuorumCollector implements MultiCollector {
   }
 
   /**
-   * Asks the leader again unless that was done just now.
+   * Queries the leader unless the cached description is recent.
    *
-   * @return completes once it has answered, or did not in time; never fails
+   * @return a stage that completes after the response or a timeout; it never fails
    */
   CompletionStage<Void> refresh() {
     long now = node.clock().monotonicNanos();
@@ -57,13 +57,13 @@ final class QuorumCollector implements MultiCollector {
           if (failure == null) {
             newest = group;
           } else {
-            LOG.debug("the metadata group cannot be described: {}", failure.toString());
+            LOG.debug("Failed to describe the metadata quorum: {}", failure.toString());
           }
           refreshing.set(false);
           return null;
         })
         .toCompletableFuture()
-        .copy() // Else what is to be done at the end would not be, once the time is up.
+        .copy() // Time out a copy, so that the handler above still runs.
         .completeOnTimeout(null, PATIENCE.toMillis(), TimeUnit.MILLISECONDS);
   }
 
@@ -73,8 +73,8 @@ final class QuorumCollector implements MultiCollector {
     Samples ends =
         new Samples(
             "milena_metadata_log_end_index",
-            "End of the metadata log that a node has, as the metadata leader knows");
-    Samples voters = new Samples("milena_metadata_voter", "1 for a node that votes, else 0");
+            "End of a node's metadata log, as known to the metadata leader");
+    Samples voters = new Samples("milena_metadata_voter", "1 if the node is a voter, otherwise 0");
     Set<Integer> voting =
         group.currentVoters().stream().map(ReplicaState::replicaId).collect(Collectors.toSet());
     Stream.concat(group.currentVoters().stream(), group.observers().stream())
@@ -91,7 +91,7 @@ final class QuorumCollector implements MultiCollector {
             .add(group.leaderEpoch())
             .gauge(),
         new Samples(
-                "milena_metadata_committed_index", "End of what is committed of the metadata log")
+                "milena_metadata_committed_index", "End of the committed part of the metadata log")
             .add(group.highWatermark())
             .gauge(),
         ends.gauge(),

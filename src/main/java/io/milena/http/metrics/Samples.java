@@ -9,7 +9,7 @@ import io.prometheus.metrics.model.snapshots.MetricSnapshot;
 import java.util.ArrayList;
 import java.util.List;
 
-/** One metric while it is being read. */
+/** The samples of one metric during a scrape. */
 final class Samples {
 
   private final String name;
@@ -18,9 +18,7 @@ final class Samples {
 
   private record Sample(Labels labels, double value) {}
 
-  /**
-   * @param name in snake case, without the {@code _total} of counters
-   */
+  /** Creates a metric. The name is in snake case, without the {@code _total} suffix of counters. */
   Samples(String name, String help) {
     this.name = name;
     this.help = help;
@@ -43,7 +41,7 @@ final class Samples {
     return add(value ? 1 : 0, labels);
   }
 
-  /** What may go down as well as up. */
+  /** Returns the samples as a gauge. */
   MetricSnapshot gauge() {
     GaugeSnapshot.Builder builder = GaugeSnapshot.builder().name(name).help(help);
     for (Sample sample : samples) {
@@ -56,7 +54,7 @@ final class Samples {
     return builder.build();
   }
 
-  /** Observations in buckets. */
+  /** Returns a histogram with the given bucket bounds. */
   static MetricSnapshot histogram(
       String name, String help, List<Double> bounds, List<Observations> observations) {
     double[] all = new double[bounds.size() + 1];
@@ -78,12 +76,10 @@ final class Samples {
     return builder.build();
   }
 
-  /**
-   * @param counts in each bucket, and in the one above them
-   */
+  /** One histogram series. {@code counts} has an entry for each bucket and one for overflow. */
   record Observations(Labels labels, List<Long> counts, double sum) {}
 
-  /** What only grows. */
+  /** Returns the samples as a counter. */
   MetricSnapshot counter() {
     CounterSnapshot.Builder builder = CounterSnapshot.builder().name(name).help(help);
     for (Sample sample : samples) {

@@ -8,7 +8,7 @@ import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import org.apache.kafka.common.quota.ClientQuotaEntity;
 
-/** The Kafka listeners. */
+/** Collects the metrics of the Kafka listeners. */
 final class WireCollector implements MultiCollector {
 
   private final HttpNode node;
@@ -20,13 +20,12 @@ final class WireCollector implements MultiCollector {
   @Override
   public MetricSnapshots collect() {
     WireMetrics.Snapshot now = node.wire().get();
-    Samples requests =
-        new Samples("milena_kafka_requests", "Requests of the Kafka protocol that were begun");
+    Samples requests = new Samples("milena_kafka_requests", "Kafka protocol requests started");
     now.requests().forEach((api, count) -> requests.add(count, Labels.of("api", api.name)));
     Samples throttled =
         new Samples("milena_throttled", "Requests and connections that exceeded a client quota");
     Samples throttleSeconds =
-        new Samples("milena_throttle_seconds", "Time that clients had to wait for that");
+        new Samples("milena_throttle_seconds", "Time for which clients were throttled by quotas");
     now.throttled()
         .forEach((type, each) -> {
           throttled.add(each.count(), Labels.of("quota", type.key()));
@@ -34,7 +33,8 @@ final class WireCollector implements MultiCollector {
         });
     Samples quotas =
         new Samples(
-            "milena_quota_usage_ratio", "Used of a client quota, by those who use most; 1 is all");
+            "milena_quota_usage_ratio",
+            "Fraction of a client quota in use, for the heaviest users; 1 is the limit");
     for (QuotaUse use : now.quotas()) {
       quotas.add(
           use.ratio(),
@@ -51,7 +51,7 @@ final class WireCollector implements MultiCollector {
         quotas.gauge(),
         Samples.histogram(
             "milena_kafka_request_seconds",
-            "Time from when a request was read to its answer; a Fetch may wait for records",
+            "Time from reading a request to its response; a Fetch may wait for records",
             WireMetrics.LATENCY_BOUNDS_SECONDS,
             now.latencies().entrySet().stream()
                 .map(each ->
@@ -79,12 +79,10 @@ final class WireCollector implements MultiCollector {
             .counter(),
         new Samples(
                 "milena_kafka_connections_malformed",
-                "Connections closed because of what they sent")
+                "Connections closed because of a malformed request")
             .add(now.malformed())
             .counter(),
-        new Samples(
-                "milena_kafka_request_memory_bytes",
-                "Memory that requests of the Kafka protocol hold")
+        new Samples("milena_kafka_request_memory_bytes", "Memory held by Kafka protocol requests")
             .add(now.bufferBytesUsed())
             .gauge());
   }

@@ -1,4 +1,4 @@
-/** What a node tells Prometheus; docs/http.md lists the names. */
+/** The Prometheus metrics of a node; docs/http.md lists their names. */
 @NullMarked
 package io.milena.http.metrics;
 

@@ -14,16 +14,18 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /**
- * HTTP_ADDRESS: tells another node, or an authenticated client, where clients reach this node by
- * HTTP. The answer is {@code HOST:PORT} in UTF-8, empty for a node without an HTTP port.
+ * The HTTP_ADDRESS API, which returns this node's HTTP address to another node or an authenticated
+ * client. The response is {@code HOST:PORT} in UTF-8, or empty if the node has no HTTP port.
  */
 public final class HttpAddressApi implements PrivateApi {
 
   private final Supplier<String> address;
 
   /**
-   * @param address as clients reach it, such as {@code node-1.example:8080}, with https:// before
-   *     it if it speaks TLS; or empty
+   * Creates the handler.
+   *
+   * @param address the advertised address, such as {@code node-1.example:8080}, prefixed with
+   *     https:// if it uses TLS; or empty
    */
   public HttpAddressApi(Supplier<String> address) {
     this.address = address;

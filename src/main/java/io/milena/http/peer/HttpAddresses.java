@@ -12,7 +12,7 @@ import java.util.concurrent.CompletionStage;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Where clients reach the other nodes by HTTP. Asked each time: it is for what is rare. */
+/** Looks up the HTTP addresses of other nodes. Lookups are rare, so they are not cached. */
 public final class HttpAddresses {
 
   private static final Logger LOG = LoggerFactory.getLogger(HttpAddresses.class);
@@ -27,10 +27,10 @@ public final class HttpAddresses {
   }
 
   /**
-   * The first of some nodes that serves HTTP.
+   * Returns the address of the first node that serves HTTP.
    *
-   * @param nodeIds in the order in which to ask them
-   * @return {@code http://HOST:PORT}, or https; empty when none of them serves
+   * @param nodeIds the nodes to try, in order
+   * @return {@code http://HOST:PORT} or its https form; empty if none of the nodes serves HTTP
    */
   public CompletionStage<Optional<String>> firstOf(List<Integer> nodeIds) {
     CompletableFuture<Optional<String>> found = new CompletableFuture<>();
@@ -51,7 +51,7 @@ public final class HttpAddresses {
       return HttpAddressApi.request(
           client, new InetSocketAddress(endpoint.host(), endpoint.port()), TIMEOUT_MS);
     } catch (IOException failure) {
-      LOG.debug("node {} does not say where it serves HTTP: {}", nodeId, failure.toString());
+      LOG.debug("Failed to get the HTTP address of node {}: {}", nodeId, failure.toString());
       return Optional.empty();
     }
   }

@@ -1,4 +1,4 @@
-/** Other nodes: what they are asked on behalf of clients that came to this one. */
+/** Requests to other nodes on behalf of this node's HTTP clients. */
 @NullMarked
 package io.milena.http.peer;
 

@@ -22,7 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 
-/** {@code /pipelines}: what {@code bin/milena connect} shows and does. */
+/** Serves {@code /pipelines}, the HTTP equivalent of {@code bin/milena connect}. */
 public final class PipelineEndpoints {
 
   private static final Map<String, Action> ACTIONS =
@@ -44,7 +44,7 @@ public final class PipelineEndpoints {
     this.bodies = bodies;
   }
 
-  /** What it serves. */
+  /** Returns the endpoints. */
   public List<Endpoint> endpoints() {
     return List.of(
         new Endpoint("GET", "/pipelines", this::list),
@@ -100,7 +100,7 @@ public final class PipelineEndpoints {
     String text = body.path("text").asText();
     if (body.size() != 1 || text.isBlank() || text.length() > PipelineFile.BYTES_MAX) {
       throw HttpFailure.badRequest(
-          "the body is {\"text\": the pipeline's file} and nothing else, of %d characters at most"
+          "the body must be exactly {\"text\": the pipeline file}, with at most %d characters"
               .formatted(PipelineFile.BYTES_MAX));
     }
     return new PipelineFile(
@@ -113,7 +113,7 @@ public final class PipelineEndpoints {
         .thenCompose(body -> {
           Action action = ACTIONS.get(body.path("action").asText());
           if (action == null) {
-            throw HttpFailure.badRequest("action is restart, pause, resume or reset");
+            throw HttpFailure.badRequest("action must be restart, pause, resume or reset");
           }
           return done(exchange, action);
         });

@@ -31,10 +31,13 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.utils.Utils;
 
-/** Hears and asks the workers that a request's {@code group} names, in the client's name. */
+/**
+ * Reads the reports of, and sends requests to, the workers of a request's {@code group}, as the
+ * client's principal.
+ */
 final class WorkerCalls {
 
-  /** Less than a connection may be idle by default. */
+  /** The response timeout, which is shorter than the default idle timeout of a connection. */
   private static final Duration PATIENCE = Duration.ofSeconds(70);
 
   private static final Duration POLL_PAUSE = Duration.ofMillis(200);
@@ -76,7 +79,9 @@ final class WorkerCalls {
         .thenApply(tail -> Overview.of(tail.found()));
   }
 
-  /** Fails with the worker's refusal, with 409 if there is no worker, with 504 if it is silent. */
+  /**
+   * Sends a request. Fails with the worker's error, 409 if there is no worker, or 504 on timeout.
+   */
   CompletionStage<List<Verdict>> ask(Exchange exchange, WorkerRequest request) {
     String requests = group(exchange).requests().topic();
     exchange.client().require(AclOperation.WRITE, ResourceType.TOPIC, requests);
@@ -84,7 +89,9 @@ final class WorkerCalls {
     CompletionStage<Overview> overview = overview(exchange);
     if (!waiting.tryAcquire()) {
       throw new HttpFailure(
-          503, 503, WAITING_MAX + " requests wait for workers at this node already: ask again");
+          503,
+          503,
+          WAITING_MAX + " requests on this node are already waiting for workers: try again");
     }
     return overview
         .thenCompose(workers -> {
@@ -137,7 +144,7 @@ final class WorkerCalls {
         throw new HttpFailure(
             504,
             504,
-            "the worker has not answered in %d s, and may still do it"
+            "the worker did not respond within %d s, but may still process the request"
                 .formatted(PATIENCE.toSeconds()));
       }
       CompletableFuture<Boolean> paused = new CompletableFuture<>();

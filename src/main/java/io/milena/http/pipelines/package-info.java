@@ -1,7 +1,7 @@
 /**
- * The pipelines of Kafka Connect, for the console and for scripts. The node only reads and writes
- * the topics of {@link io.milena.pipeline.message}, by the client's rights: it has no class of
- * Connect, and connects to no worker.
+ * The HTTP API for Kafka Connect pipelines, used by the console and by scripts. The node only reads
+ * and writes the topics of {@link io.milena.pipeline.message}, with the client's permissions. It
+ * loads no Connect classes and does not connect to workers.
  */
 @NullMarked
 package io.milena.http.pipelines;

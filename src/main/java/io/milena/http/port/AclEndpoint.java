@@ -23,7 +23,7 @@ import org.apache.kafka.common.resource.Resource;
 import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 
-/** {@code GET /acls/explain}: why somebody may do something or not, as the command tells it. */
+/** Serves {@code GET /acls/explain}, which explains an authorization decision like the CLI does. */
 final class AclEndpoint {
 
   private final HttpNode node;
@@ -48,9 +48,9 @@ final class AclEndpoint {
     String name = type == ResourceType.CLUSTER ? Resource.CLUSTER_NAME : required(exchange, "name");
     String host = exchange.query("host").orElse("0.0.0.0");
     if (!IpAddresses.isValid(host)) {
-      throw HttpFailure.badRequest("host is '" + host + "': write an IP address");
+      throw HttpFailure.badRequest("host is '" + host + "': specify an IP address");
     }
-    // Who may not see the rules is not told about them either.
+    // The explanation reveals ACLs, so the client must be allowed to describe them.
     return exchange
         .apis()
         .call(ApiKeys.DESCRIBE_ACLS, rulesOf(type, name), DescribeAclsResponseData.class)
@@ -84,9 +84,10 @@ final class AclEndpoint {
         .filter(value -> !value.isEmpty())
         .orElseThrow(() ->
             HttpFailure.badRequest(
-                "the query lacks "
+                "missing query parameter "
                     + name
-                    + ": ask /acls/explain?user=ana&operation=Write&resource=topic&name=orders"));
+                    + ": for example,"
+                    + " /acls/explain?user=ana&operation=Write&resource=topic&name=orders"));
   }
 
   private static ResourceType type(String text) {
@@ -95,7 +96,7 @@ final class AclEndpoint {
       throw HttpFailure.badRequest(
           "resource is '"
               + text
-              + "': say topic, group, transactional-id, delegation-token or cluster");
+              + "': specify topic, group, transactional-id, delegation-token or cluster");
     }
     return type;
   }

@@ -30,8 +30,8 @@ import org.apache.kafka.common.message.DescribeQuorumResponseData;
 import org.apache.kafka.common.message.DescribeQuorumResponseData.ReplicaState;
 
 /**
- * {@code GET /cluster}: nodes and their load, the metadata group, leaders, and what keeps
- * partitions back, as {@code milena cluster} shows it.
+ * Serves {@code GET /cluster}, which reports what {@code milena cluster} shows: nodes and their
+ * load, the metadata quorum, leaders and partition health issues.
  */
 final class ClusterEndpoint {
 
@@ -53,7 +53,7 @@ final class ClusterEndpoint {
     return apis.metadataGroup()
         .thenCombine(HindrancesClient.askAll(node.nodes(), node.metadata().image()), this::report)
         .thenCompose(report -> {
-          // As with the command, nodes are asked only when something is amiss.
+          // Like the CLI, query the log directories only if there are problems.
           return (report.path("troubles").isEmpty()
                   ? CompletableFuture.completedFuture(Map.<Integer, List<String>>of())
                   : DeadLogDirectories.find(apis))

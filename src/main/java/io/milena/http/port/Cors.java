@@ -13,8 +13,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which web pages of other origins may use the port: none, unless {@code
- * milena.http-port.cors-origins} names their origins ("*" for any).
+ * The policy for cross-origin requests. They are denied unless {@code
+ * milena.http-port.cors-origins} lists their origin ("*" for any).
  */
 final class Cors {
 
@@ -23,15 +23,18 @@ final class Cors {
       "Content-Type, Accept, Range, If-Range, If-None-Match, If-Match, Last-Event-ID";
   private static final String EXPOSED = "ETag, Content-Range, Accept-Ranges, Location";
 
-  /** What a URL begins with. */
+  /** Matches the origin at the start of a URL. */
   private static final Pattern ORIGIN = Pattern.compile("https?://[^/?#]+");
 
   private final Set<String> origins;
   private final boolean hasLogins;
 
   /**
-   * @param hasLogins whether it matters who somebody is. Browsers add a login that they know to
-   *     what any page asks: it counts only for pages that are named, and "*" names none
+   * Creates the policy.
+   *
+   * @param hasLogins whether authentication is enabled. Browsers attach cached credentials to
+   *     requests from any page, so credentials are accepted only from explicitly listed origins,
+   *     not "*"
    */
   Cors(Set<String> origins, boolean hasLogins) {
     this.origins = Set.copyOf(origins);
@@ -39,9 +42,8 @@ final class Cors {
   }
 
   /**
-   * Refuses what a page of another origin would change, or read by WebSocket, and whatever it would
-   * do with somebody's login: browsers send that without asking beforehand, and keep only the
-   * answer from the page.
+   * Rejects requests from other origins that modify state, open a WebSocket or carry credentials.
+   * Browsers send these without a preflight request and only hide the response from the page.
    */
   void check(HttpRequest request, boolean hasLogin) {
     String origin = originOf(request);
@@ -54,16 +56,16 @@ final class Cors {
     if (!origin.isEmpty() && !isHarmless && !isOwn(origin, request) && !isNamed(origin, hasLogin)) {
       throw refused(origin);
     }
-    // Who follows a link to the port leaves the page that has it.
+    // A top-level navigation is safe, because it leaves the page that contains the link.
     if (hasLogin && !(origin.isEmpty() && header(request, "Sec-Fetch-Dest").equals("document"))) {
       checkPage(request, true);
     }
   }
 
   /**
-   * Refuses a GET by which a page of another origin would read for a group: the page is kept from
-   * the answer, and nobody else gets the records. An {@code <img>} has no Origin; that it belongs
-   * to another's page is told by Sec-Fetch-Site, which browsers send by HTTPS and to localhost.
+   * Rejects a cross-origin GET that consumes for a group: the page could not see the response, but
+   * the group would lose the records. An {@code <img>} request has no Origin header, so it is
+   * recognized by Sec-Fetch-Site, which browsers send over HTTPS and to localhost.
    */
   void checkReader(Exchange exchange, boolean hasLogin) {
     String pattern = exchange.endpoint().pattern();
@@ -92,7 +94,7 @@ final class Cors {
     return site.equals("cross-site") || site.equals("same-site");
   }
 
-  /** Origin of the page that a request says it comes from; empty where it does not. */
+  /** Returns the origin in the Referer header, or empty if there is none. */
   private static String referrer(HttpRequest request) {
     Matcher origin = ORIGIN.matcher(header(request, "Referer"));
     return origin.lookingAt() ? origin.group() : "";
@@ -102,7 +104,7 @@ final class Cors {
     return new HttpFailure(
         403,
         403,
-        "web pages of %s may not do this: milena.http-port.cors-origins names those that may"
+        "cross-origin request from %s denied: milena.http-port.cors-origins lists the allowed origins"
             .formatted(origin));
   }
 
@@ -114,7 +116,7 @@ final class Cors {
     return request.getHeader(name).map(HttpHeader::value).orElse("");
   }
 
-  /** A page that came from here; behind a proxy for TLS the schemes differ. */
+  /** Returns whether the origin is this server. Ignores the scheme, which a TLS proxy changes. */
   private static boolean isOwn(String origin, HttpRequest request) {
     return origin.endsWith("://" + header(request, "Host"));
   }
@@ -123,7 +125,7 @@ final class Cors {
     return origins.contains(origin) || (origins.contains("*") && !hasLogin);
   }
 
-  /** The answer to a browser that asks beforehand; null for any other request. */
+  /** Returns the response to a preflight request, or null for any other request. */
   @Nullable HttpResponse preflight(HttpRequest request) {
     if (origins.isEmpty()
         || !request.method().value().equals("OPTIONS")
@@ -143,16 +145,16 @@ final class Cors {
   }
 
   /**
-   * The answer, with what lets the page at its origin read it.
+   * Adds the CORS headers that let the requesting page read the response.
    *
-   * @param hasLogin whether the request was served as somebody's
+   * @param hasLogin whether the request carried credentials
    */
   HttpResponse allow(HttpRequest request, HttpResponse response, boolean hasLogin) {
     if (origins.isEmpty()) {
       return response;
     }
     String origin = originOf(request);
-    // A cache must not give one origin what another was answered, or was denied.
+    // A cache must not serve one origin's response to another origin.
     HttpResponse varying = response.addHeader(RawHeader.create("Vary", "Origin"));
     if (origin.isEmpty() || !isNamed(origin, hasLogin)) {
       return varying;

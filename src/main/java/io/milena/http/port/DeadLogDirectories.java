@@ -17,17 +17,17 @@ import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Log directories that their nodes cannot use (KIP-112). */
+/** Finds offline log directories (KIP-112). */
 final class DeadLogDirectories {
 
   private static final Logger LOG = LoggerFactory.getLogger(DeadLogDirectories.class);
 
-  /** For a node that does not answer: it has none to name. */
+  /** A node that does not respond within this time is treated as having no offline directories. */
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
   private DeadLogDirectories() {}
 
-  /** Asks every node that serves; paths by node, of the nodes that have any. */
+  /** Queries all live nodes. Returns the offline paths by node, omitting nodes without any. */
   static CompletionStage<Map<Integer, List<String>>> find(KafkaApis apis) {
     CompletionStage<Map<Integer, List<String>>> all =
         CompletableFuture.completedFuture(new TreeMap<>());
@@ -46,7 +46,7 @@ final class DeadLogDirectories {
   }
 
   private static CompletionStage<List<String>> of(KafkaApis apis, int node) {
-    // No topics: what lies in the directories is not asked for.
+    // An empty topic list, because the contents of the directories are not needed.
     DescribeLogDirsRequestData request =
         new DescribeLogDirsRequestData().setTopics(new DescribableLogDirTopicCollection());
     return apis.callAt(node, ApiKeys.DESCRIBE_LOG_DIRS, request, DescribeLogDirsResponseData.class)
@@ -59,7 +59,8 @@ final class DeadLogDirectories {
                 .sorted()
                 .toList())
         .exceptionally(failure -> {
-          LOG.debug("node {} does not tell its log directories: {}", node, failure.toString());
+          LOG.debug(
+              "Failed to describe the log directories of node {}: {}", node, failure.toString());
           return List.of();
         });
   }

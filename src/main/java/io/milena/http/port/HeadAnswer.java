@@ -7,8 +7,8 @@ import io.milena.http.EndlessAnswer;
 import java.util.OptionalLong;
 
 /**
- * The answer to HEAD: what GET would answer, without the body. Akka HTTP leaves out how long the
- * body would be, which is what clients ask for.
+ * Builds the response to HEAD, which is the GET response without its body. It sets Content-Length,
+ * which clients need and Akka HTTP omits.
  */
 final class HeadAnswer {
 

@@ -9,16 +9,18 @@ import io.milena.http.console.ConsoleEndpoints;
 import java.util.List;
 
 /**
- * The two questions of an orchestrator: {@code GET /health/live} (the process serves HTTP) and
- * {@code GET /health/ready}, or just {@code /health} (the Kafka listeners serve; 503 until then,
- * with how many partition logs have been opened). {@code GET /} is the first of them as the REST
- * Proxy has it; browsers are sent to the console.
+ * The liveness and readiness probes. {@code GET /health/live} succeeds when the process serves
+ * HTTP. {@code GET /health/ready}, or {@code /health}, succeeds when the Kafka listeners are
+ * serving; until then it returns 503 with the number of opened partition logs. {@code GET /} is the
+ * REST Proxy's liveness check, and redirects browsers to the console.
  */
 final class HealthEndpoints {
 
   private HealthEndpoints() {}
 
-  /** Not by text/html, which Java's HttpURLConnection asks for, too. */
+  /**
+   * Detects a browser. It cannot check for text/html, which Java's HttpURLConnection also accepts.
+   */
   private static boolean isBrowser(Exchange exchange) {
     return exchange.header("Accept").orElse("").contains("application/xhtml+xml");
   }

@@ -75,15 +75,15 @@ import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import scala.concurrent.ExecutionContextExecutor;
 
 /**
- * The HTTP port of a node: Akka HTTP over our own sockets, so that segment files go out by {@code
- * transferTo}. docs/http.md says what it serves.
+ * The HTTP port of a node. It runs Akka HTTP over our own sockets so that segment files can be sent
+ * with {@code transferTo}. docs/http.md describes the endpoints.
  */
 public final class HttpPort {
 
-  /** Threads of its own, so that what HTTP does delays nothing else. */
+  /** A dedicated dispatcher, so that HTTP load does not delay other work. */
   private static final String DISPATCHER = "milena.http-dispatcher";
 
-  /** No TLS. What it yields, SessionBytes, is one of the SslTlsInbound that the layer takes. */
+  /** A no-op TLS layer. The cast is safe because its output, SessionBytes, is an SslTlsInbound. */
   @SuppressWarnings("unchecked")
   private static final BidiFlow<SslTlsOutbound, ByteString, ByteString, SslTlsInbound, NotUsed>
       PLAIN =
@@ -105,7 +105,9 @@ public final class HttpPort {
     this.router = router;
   }
 
-  /** Serves a socket that listens. This loads Akka HTTP and all endpoints, which takes a while. */
+  /**
+   * Starts serving on a listening socket. This is slow, as it loads Akka HTTP and all endpoints.
+   */
   public static HttpPort open(
       ActorSystem<?> system, ListeningSocket listening, HttpSettings settings, HttpNode node)
       throws IOException {
@@ -149,9 +151,9 @@ public final class HttpPort {
     whenReady.addAll(new Transactions(node, apis, bodies, topics, producer).endpoints());
     whenReady.addAll(new AclEndpoint(node).endpoints());
     whenReady.addAll(new UserEndpoints(node, bodies).endpoints());
-    // Unlike the REST Proxy: with a misspelt filter it would delete the ACLs of everybody.
+    // Checked, unlike in the REST Proxy: a misspelled filter could delete everyone's ACLs.
     whenReady.addAll(new AclsV3(node, bodies).endpoints());
-    // Not the resources of the REST Proxy, below: it lets unknown parameters pass.
+    // The endpoints added below are not checked, since the REST Proxy ignores unknown parameters.
     whenReady.replaceAll(QueryParameters::checked);
     whenReady.addAll(new ClusterEndpoint(node).endpoints());
     whenReady.addAll(new ClusterV3(node, bodies).endpoints());
@@ -197,7 +199,7 @@ public final class HttpPort {
     return new HttpPort(loop, peers, router);
   }
 
-  /** While logs are being recovered, what needs them is told to come again. */
+  /** Wraps an endpoint so that it returns 503 while logs are being recovered. */
   private static Endpoint onceReady(Endpoint endpoint, BooleanSupplier ready) {
     return new Endpoint(
         endpoint.method(),
@@ -210,7 +212,7 @@ public final class HttpPort {
         });
   }
 
-  /** To ask for it counts the logs that are open: not with each request. */
+  /** Caches readiness once it is reached, because each check counts the open logs. */
   private static BooleanSupplier onceReady(HttpNode node) {
     AtomicBoolean ready = new AtomicBoolean();
     return () -> {
@@ -249,14 +251,14 @@ public final class HttpPort {
         .run(materializer);
   }
 
-  /** What it serves, each as {@code METHOD /path}. */
+  /** Returns the endpoints, each as {@code METHOD /path}. */
   public List<String> served() {
     return router.endpoints().stream()
         .map(endpoint -> endpoint.method() + " " + endpoint.pattern())
         .toList();
   }
 
-  /** Stops listening and ends the connections. */
+  /** Stops listening and closes all connections. */
   public void stop() {
     loop.stop();
     peers.close();

@@ -10,8 +10,8 @@ import io.milena.http.Answers;
 import io.milena.http.HttpFailure;
 
 /**
- * Answers what Akka HTTP cannot read as a request, in the shape of all other errors. Akka makes it,
- * as {@code akka.http.server.parsing.error-handler} names it.
+ * Responds to requests that Akka HTTP cannot parse, in the same format as all other errors. Akka
+ * instantiates this class through {@code akka.http.server.parsing.error-handler}.
  */
 public final class ParsingErrors extends ParsingErrorHandler {
 

@@ -13,15 +13,15 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Holds the query of a request against what the OpenAPI document says of its resource: who
- * misspells a parameter must not get what its absence means.
+ * Validates query parameter names against the OpenAPI document, so that a misspelled parameter is
+ * rejected instead of silently taking its default.
  */
 final class QueryParameters {
 
-  /** Read with the first request that needs it. */
+  /** Loaded lazily by the first request that needs it. */
   private static final class Known {
 
-    /** Names of the parameters of METHOD /path. */
+    /** The parameter names for each {@code METHOD /path}. */
     static final Map<String, Set<String>> BY_RESOURCE = read();
 
     private static Map<String, Set<String>> read() {
@@ -49,7 +49,7 @@ final class QueryParameters {
 
   private QueryParameters() {}
 
-  /** The endpoint, which refuses parameters that it does not have with 400. */
+  /** Wraps an endpoint so that it rejects unknown query parameters with 400. */
   static Endpoint checked(Endpoint endpoint) {
     return new Endpoint(
         endpoint.method(),

@@ -21,26 +21,28 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The requests of a connection, answered one after the other. Handlers run within the connection's
- * stage, and may run streams of their own there, such as the one that reads a body: that saves them
- * an actor for each request, and every byte two changes of threads.
+ * Handles the requests of one connection sequentially. Handlers run inside the connection's stage
+ * and may run their own streams there, such as the one that reads a body. This saves an actor per
+ * request and two thread switches for all data.
  */
 final class RequestStage extends GraphStage<FlowShape<HttpRequest, HttpResponse>> {
 
   private static final Logger LOG = LoggerFactory.getLogger(RequestStage.class);
 
-  /** Says who sends a request, before it is handled. */
+  /** Authenticates a request before it is handled. */
   @FunctionalInterface
   interface Identifying {
     CompletableFuture<KafkaPrincipal> identify(HttpRequest request);
   }
 
-  /** Answers a request. The stage that it returns never fails. */
+  /** Handles a request. The returned stage never fails. */
   @FunctionalInterface
   interface Handler {
     /**
-     * @param principal who sends it, or why that is not known
-     * @param materializer runs streams within the connection, until this call returns
+     * Handles the request.
+     *
+     * @param principal the authenticated principal, or the authentication failure
+     * @param materializer runs streams inside the connection; valid only until this call returns
      */
     CompletionStage<HttpResponse> handle(
         HttpRequest request,
@@ -48,7 +50,7 @@ final class RequestStage extends GraphStage<FlowShape<HttpRequest, HttpResponse>
         Materializer materializer);
   }
 
-  /** Takes the connection over for an answer without an end. */
+  /** Takes over the connection for a streaming response. */
   @FunctionalInterface
   interface TakingOver {
     void takeOver(EndlessAnswer endless, HttpResponse response);
@@ -77,7 +79,7 @@ final class RequestStage extends GraphStage<FlowShape<HttpRequest, HttpResponse>
   }
 
   private static HttpResponse broken(Throwable failure) {
-    LOG.error("a request could not be answered", failure);
+    LOG.error("Failed to handle an HTTP request", failure);
     return HttpResponse.create().withStatus(500);
   }
 
@@ -100,8 +102,8 @@ final class RequestStage extends GraphStage<FlowShape<HttpRequest, HttpResponse>
 
             @Override
             public void onUpstreamFinish() {
-              // Of one that has been taken over the answer is cancelled, too, and that is its end;
-              // the layer takes an end without an answer to be an error.
+              // After a takeover, cancellation of the response ends the stage. The HTTP layer would
+              // treat completion without a response as an error.
               if (!answering && !takenOver) {
                 completeStage();
               }

@@ -37,8 +37,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the endpoint of a request, and makes an answer of whatever goes wrong. Endpoints are a
- * table, so that the OpenAPI document can be held against it.
+ * Routes each request to its endpoint and converts failures to error responses. The endpoints form
+ * a table so that the OpenAPI document can be checked against them.
  */
 final class Router {
 
@@ -48,7 +48,7 @@ final class Router {
   private static final int UNAUTHORIZED = 401;
   private static final int METHOD_NOT_ALLOWED = 405;
 
-  /** What says nothing of the cluster. */
+  /** The paths that need no authentication, because they reveal nothing about the cluster. */
   private static final Set<String> OPEN =
       Set.of("/", "/health", "/health/live", "/health/ready", "/openapi.json");
 
@@ -80,8 +80,10 @@ final class Router {
   }
 
   /**
-   * @param authorizer says what clients may do
-   * @param apis to be called as each client
+   * Creates a router.
+   *
+   * @param authorizer authorizes the operations of clients
+   * @param apis the Kafka APIs, which are called as each client's principal
    */
   Router(
       List<Endpoint> endpoints,
@@ -112,7 +114,7 @@ final class Router {
     return endpoints;
   }
 
-  /** Whether a request is served without regard to who sends it. */
+  /** Returns whether a request is served without authentication. */
   static boolean isOpen(HttpRequest request) {
     List<String> path = segments(request);
     return request.method().value().equals("OPTIONS")
@@ -121,10 +123,10 @@ final class Router {
   }
 
   /**
-   * The answer, which is an error answer if need be: the stage never fails.
+   * Handles a request. The returned stage never fails; failures become error responses.
    *
-   * @param principal who sends the request, or why that is not known
-   * @param connection runs streams within the connection, until this call returns
+   * @param principal the authenticated principal, or the authentication failure
+   * @param connection runs streams inside the connection; valid only until this call returns
    */
   CompletionStage<HttpResponse> handle(
       HttpRequest request,
@@ -175,7 +177,7 @@ final class Router {
         });
   }
 
-  /** A client may invent methods; the meter does not count each of them. */
+  /** Maps unknown methods to one label, so that clients cannot create unlimited metrics. */
   private static String exchangeMethod(String method) {
     return switch (method) {
       case "GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS" -> method;
@@ -184,14 +186,15 @@ final class Router {
   }
 
   /**
-   * A client that connects in a loop must not have the node look dead to a probe from its address.
+   * Enforces the connection rate quota. Open paths are exempt, so that a client that reconnects in
+   * a loop cannot fail the health probes from the same address.
    */
   private static void checkConnection(HttpRequest request, HttpSocket socket) {
     if (socket.isBeyondQuota() && !isOpen(request)) {
       throw HttpFailure.of(
           Errors.THROTTLING_QUOTA_EXCEEDED,
-          "this address opens more connections than connection_creation_rate allows: keep one open,"
-              + " or wait");
+          "this address has exceeded its connection_creation_rate quota: reuse a connection, or"
+              + " wait");
     }
   }
 
@@ -199,7 +202,7 @@ final class Router {
     String encoding = request.getHeader("Content-Encoding").map(HttpHeader::value).orElse("");
     if (!encoding.isEmpty() && !encoding.equalsIgnoreCase("identity")) {
       throw new HttpFailure(
-          415, 415, "Content-Encoding is %s: send the body as it is".formatted(encoding));
+          415, 415, "Content-Encoding is %s: send the body uncompressed".formatted(encoding));
     }
   }
 
@@ -212,7 +215,7 @@ final class Router {
     return SchemaRequest.withoutContext(path);
   }
 
-  /** What may be done there. Of the port as a whole balancers ask to see whether it lives. */
+  /** Returns the allowed methods. Load balancers send OPTIONS without a path as a health check. */
   private HttpResponse options(HttpRequest request) {
     List<String> path = segments(request);
     Set<String> methods = methods(path);
@@ -222,7 +225,7 @@ final class Router {
     return HttpResponse.create().withStatus(204).addHeader(allow(methods));
   }
 
-  /** Methods that are served at a path; none where there is nothing. */
+  /** Returns the methods served at a path, or an empty set if the path is unknown. */
   private Set<String> methods(List<String> path) {
     Set<String> methods = new TreeSet<>();
     for (Route route : bySegmentCount.getOrDefault(path.size(), List.of())) {
@@ -243,7 +246,7 @@ final class Router {
 
   private static HttpFailure nothingAt(HttpRequest request) {
     return new HttpFailure(
-        404, 404, "there is nothing at " + request.getUri().path() + "; see GET /openapi.json");
+        404, 404, "there is no endpoint at " + request.getUri().path() + "; see GET /openapi.json");
   }
 
   private Exchange find(
@@ -269,10 +272,14 @@ final class Router {
     throw new HttpFailure(
         METHOD_NOT_ALLOWED,
         METHOD_NOT_ALLOWED,
-        request.getUri().path() + " is not for " + method + " but " + String.join(", ", methods));
+        request.getUri().path()
+            + " does not support "
+            + method
+            + ", only "
+            + String.join(", ", methods));
   }
 
-  /** Who has not said who they are may have the right that is missing. */
+  /** Turns an anonymous client's authorization failure into 401, since authenticating may help. */
   private HttpFailure orLogin(HttpFailure failure, CompletableFuture<KafkaPrincipal> principal) {
     return failure.code() == HttpFailure.WITHOUT_RIGHT
             && logins.areOn()
@@ -295,12 +302,12 @@ final class Router {
           default -> {
             LOG.error("{} {} failed", request.method().value(), request.getUri().path(), failure);
             yield new HttpFailure(
-                500, 500, "an error of the server's own: its log has it (" + failure + ")");
+                500, 500, "internal server error: see the node's log (" + failure + ")");
           }
         };
     HttpFailure answer = orLogin(why, principal);
     HttpResponse response = Answers.error(answer, errorType(request));
-    // A page that has a form for logins says so: a challenge would have the browser ask, too.
+    // A page with its own login form sets this header to suppress the browser's login dialog.
     if (answer.status() == UNAUTHORIZED && request.getHeader("X-Requested-With").isEmpty()) {
       for (String challenge : logins.challenges().reversed()) {
         response = response.addHeader(RawHeader.create("WWW-Authenticate", challenge));
@@ -310,14 +317,14 @@ final class Router {
       response = response.addHeader(allow(methods(segments(request))));
     }
     if (!request.entity().isStrict()) {
-      // What it still sends of its body is of no use: the connection ends with the answer.
+      // Discard the rest of the body and close the connection after the response.
       request.entity().getDataBytes().runWith(akka.stream.javadsl.Sink.cancelled(), materializer);
       response = Answers.last(response);
     }
     return response;
   }
 
-  /** Clients of version 2 that ask for its own type get errors under it, too. */
+  /** Returns the content type for errors, which is the REST v2 type if the client accepts it. */
   private static ContentType errorType(HttpRequest request) {
     return request.getHeader("Accept").stream()
             .anyMatch(accept -> accept.value().contains(V2.mediaType().toString()))

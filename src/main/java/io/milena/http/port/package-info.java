@@ -1,6 +1,5 @@
 /**
- * The HTTP port put together: the way of a request to its endpoint, and the endpoints that tell of
- * the node itself.
+ * The assembly of the HTTP port: request routing, and the endpoints that report on the node itself.
  */
 @NullMarked
 package io.milena.http.port;

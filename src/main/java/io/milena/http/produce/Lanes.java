@@ -5,13 +5,13 @@ import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where batches get the numbers from by which a leader knows one that it has already. A lane is a
- * producer id with the next sequence number in one partition; it carries one batch at a time, so
- * that the numbers never come out of order.
+ * The source of the producer IDs and sequence numbers with which a leader detects duplicate
+ * batches. A lane is a producer ID with its next sequence number in one partition. It carries one
+ * batch at a time, so sequence numbers never arrive out of order.
  */
 interface Lanes {
 
-  /** A partition of a topic that may be deleted, and created anew. */
+  /** A partition, identified by topic ID because a topic may be deleted and recreated. */
   record Place(Uuid topicId, int partition) {}
 
   /** One producer id in one partition. */
@@ -28,12 +28,12 @@ interface Lanes {
     }
   }
 
-  /** Of the producer whose transaction the batches are part of; null where there is none. */
+  /** Returns the transactional ID of the batches, or null if they are not transactional. */
   @Nullable String transactionalId();
 
-  /** A lane for the next batch, to be given back, or to be forgotten where its batch's fate is. */
+  /** Acquires a lane for one batch. Release it afterward, unless the batch's outcome is unknown. */
   CompletionStage<Lane> take(Place place);
 
-  /** The next batch may go on this lane. */
+  /** Releases a lane for use by the next batch. */
   void giveBack(Lane lane);
 }

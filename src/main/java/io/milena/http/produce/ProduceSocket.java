@@ -27,17 +27,17 @@ import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * {@code GET /produce?topic=NAME} with an upgrade to WebSocket: each message is a record ({@link
- * SentMessage}), and is answered, in order, once it is acknowledged: with its partition and offset
- * or with an error, and with the {@code id} that it had, if any. Messages that come while a batch
- * is under way become the next batch.
+ * Serves {@code GET /produce?topic=NAME} as a WebSocket. Each message is a record ({@link
+ * SentMessage}). Once it is acknowledged, the client receives a reply, in order, with the partition
+ * and offset or an error, and with the message's {@code id} if it had one. Messages that arrive
+ * while a batch is in flight form the next batch.
  */
 public final class ProduceSocket {
 
   private static final int MESSAGE_MAX = 4 * 1024 * 1024;
   private static final int TOPIC_NOT_FOUND = 40403;
   private static final ByteString TOO_LARGE =
-      ClosingFrame.of(1009, "a message has at most " + (MESSAGE_MAX >> 20) + " MiB");
+      ClosingFrame.of(1009, "a message must not exceed " + (MESSAGE_MAX >> 20) + " MiB");
 
   private final Topics topics;
   private final RecordProducer producer;
@@ -49,7 +49,7 @@ public final class ProduceSocket {
     this.materializer = materializer;
   }
 
-  /** What it serves. */
+  /** Returns the endpoints. */
   public List<Endpoint> endpoints() {
     return List.of(new Endpoint("GET", "/produce", this::open).producing());
   }
@@ -58,14 +58,14 @@ public final class ProduceSocket {
     String name =
         exchange
             .query("topic")
-            .orElseThrow(() -> HttpFailure.badRequest("say which topic: /produce?topic=NAME"));
+            .orElseThrow(() -> HttpFailure.badRequest("specify a topic: /produce?topic=NAME"));
     topics.checkWritable(exchange, name, TOPIC_NOT_FOUND);
     WebSocketUpgrade upgrade =
         exchange
             .request()
             .getAttribute(AttributeKeys.webSocketUpgrade)
-            .orElseThrow(() ->
-                new HttpFailure(426, 426, "this resource speaks WebSocket: ask for an upgrade"));
+            .orElseThrow(
+                () -> new HttpFailure(426, 426, "this endpoint requires a WebSocket upgrade"));
     return topics
         .toWrite(exchange, name, TOPIC_NOT_FOUND)
         .thenApply(topic -> upgrade.handleMessagesWith(receipts(exchange, topic)));
@@ -81,7 +81,7 @@ public final class ProduceSocket {
         .mapConcat(each -> each);
   }
 
-  /** The message as a whole. One that is too large ends the connection, and never completes. */
+  /** Reads a whole message. If it is too large, closes the connection and never completes. */
   private CompletionStage<byte[]> bytes(HttpSocket socket, Message message) {
     if (message.isText() && message.asTextMessage().isStrict()) {
       return CompletableFuture.completedFuture(

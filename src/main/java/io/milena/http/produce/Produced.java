@@ -3,13 +3,13 @@ package io.milena.http.produce;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * What became of a record.
+ * The result of producing one record.
  *
- * @param partition it went to, or was to go to; -1 when none was chosen
- * @param offset it has, -1 with an error
- * @param timestampMs it has
- * @param error NONE once it is acknowledged
- * @param message says more than the error's name; empty without an error
+ * @param partition the target partition, or -1 if none was chosen
+ * @param offset the record's offset, or -1 on error
+ * @param timestampMs the record's timestamp
+ * @param error NONE if the record was acknowledged
+ * @param message the error details, or empty on success
  */
 public record Produced(int partition, long offset, long timestampMs, Errors error, String message) {
 

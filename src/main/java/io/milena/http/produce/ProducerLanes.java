@@ -14,15 +14,15 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Producer ids of this node, so that a batch whose fate is not known (its leader was killed) can be
- * sent again and is still in the log once. A partition has as many lanes as there were batches
- * under way at a time.
+ * This node's pool of idempotent producer IDs. They let a batch with an unknown outcome, for
+ * example after a leader crash, be retried without creating a duplicate. A partition has as many
+ * lanes as its peak number of batches in flight.
  */
 final class ProducerLanes implements Lanes {
 
   private static final byte NO_TRANSACTION_TIMEOUT = 0;
 
-  /** When there are lanes of more partitions, those of deleted topics are forgotten. */
+  /** The number of partitions above which the lanes of deleted topics are evicted. */
   private static final int PARTITIONS_MAX = 10_000;
 
   private final KafkaApis apis;
@@ -42,7 +42,7 @@ final class ProducerLanes implements Lanes {
     synchronized (free) {
       ArrayDeque<Lane> waiting = free.get(place);
       if (waiting != null && !waiting.isEmpty()) {
-        // The last one: so few are in use as can be.
+        // Reuse the most recent lane, so that as few as possible are active.
         return CompletableFuture.completedFuture(waiting.removeLast());
       }
     }
@@ -58,7 +58,7 @@ final class ProducerLanes implements Lanes {
         .thenApply(response -> {
           Errors error = Errors.forCode(response.errorCode());
           if (error != Errors.NONE) {
-            throw HttpFailure.of(error, "no producer id can be had: " + error.message());
+            throw HttpFailure.of(error, "failed to obtain a producer ID: " + error.message());
           }
           return new Lane(place, response.producerId(), response.producerEpoch());
         });

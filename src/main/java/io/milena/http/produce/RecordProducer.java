@@ -38,24 +38,26 @@ import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes records of HTTP clients: makes batches of them, a partition each, and has the leaders of
- * the partitions append them, acknowledged by all in-sync replicas. While a leader is replaced they
- * are sent again, as an idempotent producer does it: each is in the log once.
+ * Produces the records of HTTP clients. It batches them by partition and sends them to the
+ * partition leaders with {@code acks=all}. During a leader change it retries like an idempotent
+ * producer, so each record is appended once.
  */
 public final class RecordProducer {
 
-  /** The last version that names topics instead of their ids. */
+  /** The last Produce version that identifies topics by name instead of ID. */
   private static final short VERSION = 12;
 
   private static final short ACKS_ALL = -1;
   private static final int TIMEOUT_MS = 30_000;
 
-  /** How long a batch is sent again while its partition has no leader. */
+  /** How long a batch is retried while its partition has no leader. */
   private static final Duration RETRY = Duration.ofSeconds(30);
 
   private static final Duration PAUSE = Duration.ofMillis(50);
 
-  /** A batch is begun anew past this size, so that many small records never make one too large. */
+  /**
+   * The size at which a new batch starts, so that many small records never form an oversized one.
+   */
   private static final int BATCH_BYTES = 512 * 1024;
 
   private final KafkaApis apis;
@@ -74,17 +76,17 @@ public final class RecordProducer {
     this.nextPartition = nextPartition;
   }
 
-  /** The same for the records of one client, whose rights count. */
+  /** Returns a producer that uses the permissions of the request's client. */
   public RecordProducer of(Exchange exchange) {
     return new RecordProducer(exchange.apis(), lanes, clock, nextPartition);
   }
 
-  /** The same for the records of one transaction. */
+  /** Returns a producer for the records of one transaction. */
   RecordProducer within(TransactionLanes transaction) {
     return new RecordProducer(apis, transaction, clock, nextPartition);
   }
 
-  /** Batches of one partition, and which records are in them. */
+  /** The batches of one partition, each a list of record indexes. */
   private static final class Lot {
     final List<List<Integer>> batches = new ArrayList<>();
     int bytes = BATCH_BYTES;
@@ -100,9 +102,9 @@ public final class RecordProducer {
   }
 
   /**
-   * Writes records; those of a partition in their order.
+   * Produces records, preserving their order within each partition.
    *
-   * @return what became of each, in their order; never fails
+   * @return the result of each record, in input order; the stage never fails
    */
   public CompletionStage<List<Produced>> produce(TopicImage topic, List<NewRecord> records) {
     Produced[] outcomes = new Produced[records.size()];
@@ -129,7 +131,7 @@ public final class RecordProducer {
     return sendFrom(0, topic, records, lots, outcomes).thenApply(_ -> Arrays.asList(outcomes));
   }
 
-  /** One round after the other: what is behind an unacknowledged batch keeps its place. */
+  /** Sends the rounds sequentially, so that no batch overtakes an unacknowledged one. */
   private CompletionStage<Void> sendFrom(
       int round,
       TopicImage topic,
@@ -151,7 +153,7 @@ public final class RecordProducer {
         : BuiltInPartitioner.partitionForKey(Utils.toArray(record.key()), partitions);
   }
 
-  /** One batch of a partition on its way. */
+  /** An in-flight batch for one partition. */
   private static final class Sending {
     final List<Integer> indexes;
     final Lanes.Lane lane;
@@ -227,7 +229,7 @@ public final class RecordProducer {
         failed(partition, Errors.LEADER_NOT_AVAILABLE.exception()));
   }
 
-  /** A lane goes on where its numbers stand for certain; otherwise another takes its place. */
+  /** Releases the lane if its next sequence number is certain, and otherwise discards it. */
   private void settle(Sending sent) {
     switch (Errors.forCode(sent.answer.errorCode())) {
       case NONE -> {
@@ -235,14 +237,14 @@ public final class RecordProducer {
             DefaultRecordBatch.incrementSequence(sent.lane.sequence, sent.indexes.size());
         lanes.giveBack(sent.lane);
       }
-      // Refused for what they are, before anything was written.
+      // These batches were rejected for their content, before anything was appended.
       case MESSAGE_TOO_LARGE, RECORD_LIST_TOO_LARGE, INVALID_RECORD, INVALID_TIMESTAMP ->
           lanes.giveBack(sent.lane);
       default -> {}
     }
   }
 
-  /** Sends each to the node that leads its partition, and again while another takes over. */
+  /** Sends each batch to its partition's leader, and retries during leader changes. */
   private CompletionStage<Void> send(
       String topic, Map<Integer, Sending> sendings, long deadlineNanos) {
     Map<Integer, ProduceRequestData> requests = new HashMap<>();
@@ -265,7 +267,7 @@ public final class RecordProducer {
       sendings.forEach((partition, sending) -> {
         if (mayPass(Errors.forCode(sending.answer.errorCode()))
             && apis.isTopic(sending.lane.place.topicId())) {
-          // A leader in this JVM that lost its place had given it an offset already.
+          // A former leader in this JVM may already have assigned an offset in this buffer.
           sending.batch.buffer().putLong(BatchLayout.BASE_OFFSET, 0);
           again.put(partition, sending);
         }
@@ -332,7 +334,7 @@ public final class RecordProducer {
     }
   }
 
-  /** Whether the batch may be taken later: by another leader, once there is one. */
+  /** Returns whether the error is retriable, for example once a new leader is elected. */
   private boolean mayPass(Errors error) {
     return switch (error) {
       case NOT_LEADER_OR_FOLLOWER,
@@ -341,7 +343,7 @@ public final class RecordProducer {
           FENCED_LEADER_EPOCH,
           UNKNOWN_TOPIC_OR_PARTITION ->
           true;
-      // Also while another node takes over the coordination of the transaction.
+      // These also occur while the transaction coordinator moves to another node.
       case NOT_ENOUGH_REPLICAS, CONCURRENT_TRANSACTIONS -> lanes.transactionalId() != null;
       default -> false;
     };

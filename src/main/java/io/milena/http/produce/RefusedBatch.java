@@ -9,19 +9,19 @@ import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceRespo
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * A batch that its leader has refused as a whole, though it may be because of one record: by chance
- * others were sent with it, of other requests even.
+ * Handles a batch that the leader rejected as a whole. A single record may be at fault, while the
+ * others, possibly from other requests, were only batched with it.
  */
 final class RefusedBatch {
 
   private RefusedBatch() {}
 
   /**
-   * Batches to be sent in place of the refused one: without the records that are at fault
-   * (KIP-467), or in halves where it was too large.
+   * Returns the batches to send instead of the rejected one: the batch without its invalid records
+   * (KIP-467), or its two halves if it was too large.
    *
-   * @param records what was in it, in its order
-   * @return none when it was written, or nothing else in it could be
+   * @param records the records of the batch, in order
+   * @return an empty list if the batch was appended or none of its records can be
    */
   static List<List<Integer>> others(List<Integer> records, PartitionProduceResponse answer) {
     Errors error = Errors.forCode(answer.errorCode());
@@ -41,7 +41,7 @@ final class RefusedBatch {
     return atFault.isEmpty() || sound.isEmpty() ? List.of() : List.of(sound);
   }
 
-  /** Why a record was refused: its own reason, where it has one. */
+  /** Returns the error message for a record, preferring its own to that of the batch. */
   static String reason(int index, PartitionProduceResponse answer) {
     for (BatchIndexAndErrorMessage each : answer.recordErrors()) {
       if (each.batchIndex() == index && each.batchIndexErrorMessage() != null) {

@@ -13,16 +13,16 @@ import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A message of {@link ProduceSocket}: its record, or why it has none.
+ * A {@link ProduceSocket} message: a record, or the reason why it is invalid.
  *
- * @param id as the client gave it; null without one
- * @param record null when it is refused
- * @param refused null when there is a record
+ * @param id the ID supplied by the client, or null
+ * @param record null if the message was rejected
+ * @param refused the error, or null if the record is valid
  */
 record SentMessage(
     @Nullable JsonNode id, @Nullable NewRecord record, @Nullable HttpFailure refused) {
 
-  /** Of one that is refused: the error. */
+  /** The size assumed for the error of a rejected message. */
   private static final int REFUSED_BYTES = 500;
 
   long sizeBytes() {
@@ -39,7 +39,7 @@ record SentMessage(
     }
   }
 
-  /** The one field that only messages have. */
+  /** Parses {@code id}, the only field that a message has in addition to a record's. */
   private static final class Id implements JsonRecord.OwnField {
 
     private final byte[] source;

@@ -20,31 +20,32 @@ import org.jspecify.annotations.Nullable;
  *  "group": "billing", "position": "orders:0=16", "member": "...", "generation": 3}
  * </pre>
  *
- * @param records in the order in which they were sent; none where only offsets are committed
- * @param offsets null where none are committed
+ * @param records the records in request order; empty if only offsets are committed
+ * @param offsets the offsets to commit, or null
  */
 record SentTransaction(List<TopicRecord> records, @Nullable Offsets offsets) {
 
   private static final int NO_GENERATION = -1;
 
   /**
-   * What a record takes besides its data, until it is answered: itself with three buffers 250
-   * bytes, its places in lists and a batch 200, what became of it 50, the answer 200.
+   * The memory overhead per record until the response is sent: 250 bytes for the record with three
+   * buffers, 200 for its list and batch entries, 50 for its result and 200 for the response.
    */
   private static final int RECORD_BYTES = 700;
 
   private static final List<String> FIELDS =
       List.of("records", "group", "position", "member", "generation");
 
-  /** A record and where it goes. */
+  /** A record and its target topic. */
   record TopicRecord(String topic, NewRecord record) {}
 
   /**
-   * Offsets of a group.
+   * The offsets to commit for a group.
    *
-   * @param position the offsets to be read next, as streams write them
-   * @param member empty to commit from outside of the group
-   * @param generation -1 for the same; of a group of the newer protocol, the member's epoch
+   * @param position the next offsets to read, in the position format of streams
+   * @param member the member ID, or empty to commit without being a member
+   * @param generation the generation, or the member epoch in the new consumer protocol; -1 without
+   *     a member
    */
   record Offsets(String group, String position, String member, int generation) {}
 
@@ -53,11 +54,11 @@ record SentTransaction(List<TopicRecord> records, @Nullable Offsets offsets) {
   }
 
   /**
-   * Reads a body.
+   * Parses a request body.
    *
-   * @param source in UTF-8; the records refer to it
-   * @param memory is told of each record how much it takes, about; may refuse
-   * @throws InputException for what is none
+   * @param source the UTF-8 body, which the returned records reference
+   * @param memory receives the approximate memory use of each record, and may throw to reject it
+   * @throws InputException if the body is invalid
    */
   static SentTransaction parse(byte[] source, LongConsumer memory) {
     try (JsonParser json = SentJson.parser(source)) {
@@ -75,7 +76,7 @@ record SentTransaction(List<TopicRecord> records, @Nullable Offsets offsets) {
     }
   }
 
-  /** What has been read of a body. */
+  /** The parser state for one body. */
   private static final class Reading {
     private final JsonParser json;
     private final byte[] source;
@@ -132,7 +133,7 @@ record SentTransaction(List<TopicRecord> records, @Nullable Offsets offsets) {
     SentTransaction whole() {
       boolean isGroupUnsaid = group == null || group.isEmpty();
       if (isGroupUnsaid && (position != null || member != null || generation != null)) {
-        throw new InputException("offsets are committed for a group: say which, as group");
+        throw new InputException("committing offsets requires a group: specify the field group");
       }
       if (group == null || group.isEmpty()) {
         if (records.isEmpty()) {
@@ -158,7 +159,7 @@ record SentTransaction(List<TopicRecord> records, @Nullable Offsets offsets) {
     }
   }
 
-  /** The one field that only records of a transaction have. */
+  /** Parses {@code topic}, the only additional field of a record in a transaction. */
   private static final class Topic implements JsonRecord.OwnField {
     private @Nullable String name;
 
@@ -176,7 +177,7 @@ record SentTransaction(List<TopicRecord> records, @Nullable Offsets offsets) {
     return switch (json.currentToken()) {
       case VALUE_STRING -> json.getText();
       case VALUE_NULL -> null;
-      default -> throw new InputException(field + " is no text");
+      default -> throw new InputException(field + " must be a string");
     };
   }
 }

@@ -17,7 +17,7 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
-/** Topics by the names that clients send. */
+/** Resolves and authorizes the topic names in requests. */
 public final class Topics {
 
   private final HttpNode node;
@@ -27,9 +27,9 @@ public final class Topics {
   }
 
   /**
-   * The topic that a client wants to look at, which has to be there.
+   * Returns an existing topic that the client may describe.
    *
-   * @param code {@code error_code} of the answer when it is not
+   * @param code the {@code error_code} to return if the topic does not exist
    */
   public TopicImage toDescribe(Exchange exchange, String name, int code) {
     exchange.client().require(AclOperation.DESCRIBE, ResourceType.TOPIC, name);
@@ -45,10 +45,9 @@ public final class Topics {
   }
 
   /**
-   * Refuses to write to a topic that the client has no right to, or that is not there, unless it
-   * would be created.
+   * Checks that the client may write to a topic, and that it exists or can be auto-created.
    *
-   * @param code {@code error_code} of the answer then
+   * @param code the {@code error_code} to return if the topic does not exist
    */
   public void checkWritable(Exchange exchange, String name, int code) {
     exchange.client().require(AclOperation.WRITE, ResourceType.TOPIC, name);
@@ -58,10 +57,9 @@ public final class Topics {
   }
 
   /**
-   * The topic to write to. One that is not there is created where the node does that for Kafka's
-   * producers, too.
+   * Returns the topic to write to, auto-creating it if the node does so for Kafka producers.
    *
-   * @param code {@code error_code} of the answer when it is not there, and is not created
+   * @param code the {@code error_code} to return if the topic does not exist and is not created
    */
   public CompletionStage<TopicImage> toWrite(Exchange exchange, String name, int code) {
     checkWritable(exchange, name, code);
@@ -69,12 +67,12 @@ public final class Topics {
     if (present != null) {
       return CompletableFuture.completedFuture(present);
     }
-    // Metadata would create it all the same, and leave the waiting to a connection that is not
-    // there.
+    // A Metadata request would create the topic despite the quota and throttle the connection
+    // instead, but this call has no Kafka connection.
     if (!node.quotas().admitsMutations(exchange.client().principal().getName(), 0, true)) {
       throw HttpFailure.of(
           Errors.THROTTLING_QUOTA_EXCEEDED,
-          "controller_mutation_rate does not allow to create %s now: try again later"
+          "controller_mutation_rate does not allow creating %s now: try again later"
               .formatted(name));
     }
     MetadataRequestData question =
@@ -92,7 +90,9 @@ public final class Topics {
             }));
   }
 
-  /** An answer to Metadata has no room for the reason; one to CreateTopics has. */
+  /**
+   * Gets the failure reason from CreateTopics, because a Metadata response has no error message.
+   */
   private static CompletionStage<TopicImage> refused(KafkaApis apis, String name, Errors error) {
     CreateTopicsRequestData question = new CreateTopicsRequestData().setValidateOnly(true);
     question

@@ -7,9 +7,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The lanes of one transaction, one in each partition. As every transaction has an epoch of its own
- * (KIP-890), they begin with sequence number 0. What follows a batch whose fate is not known gets
- * the same numbers: the transaction is aborted then.
+ * The lanes of one transaction, one per partition. Every transaction has its own epoch (KIP-890),
+ * so they start at sequence number 0. After a batch with an unknown outcome, the next batch reuses
+ * its sequence numbers, but the transaction is aborted in that case.
  */
 final class TransactionLanes implements Lanes {
 
@@ -33,6 +33,6 @@ final class TransactionLanes implements Lanes {
 
   @Override
   public void giveBack(Lane lane) {
-    // It stays where the next batch finds it.
+    // The lane remains in the map for the next batch.
   }
 }

@@ -14,39 +14,44 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * This node's producers for transactions of HTTP clients. Each carries one transaction at a time,
- * so that there are as many as there were transactions at a time. Their transactional ids, {@code
- * milena-http-NODE-NUMBER}, are the same after a restart: {@code __transaction_state} does not grow
- * with the number of transactions, and a producer that begins ends what its former self left open.
+ * This node's pool of producers for the transactions of HTTP clients. Each runs one transaction at
+ * a time, so the pool grows to the peak number of concurrent transactions. The transactional IDs,
+ * {@code milena-http-NODE-NUMBER}, are stable across restarts. Therefore {@code
+ * __transaction_state} does not grow with the number of transactions, and initializing a producer
+ * ends any transaction that its previous incarnation left open.
  */
 final class TransactionalProducers {
 
   private static final int COUNT_MAX = 1_000;
 
-  /** Nobody else ends a transaction that this node has lost before this time is over. */
+  /**
+   * The maximum transaction timeout. A transaction that this node abandons stays open this long.
+   */
   private static final int TIMEOUT_MS_MAX = 60_000;
 
-  /** Coordinators forget ids that are not used: after a week, unless they are told otherwise. */
+  /**
+   * Idle producers are reinitialized, since coordinators expire unused IDs (by default in a week).
+   */
   private static final Duration IDLE_MAX = Duration.ofHours(1);
 
   private final HttpNode node;
   private final KafkaApis apis;
   private final Clock clock;
 
-  /** Those that may begin a transaction, the last one used at the end. */
+  /** The producers that can start a transaction, the most recently used last. */
   private final ArrayDeque<Producer> ready = new ArrayDeque<>();
 
-  /** Ids whose producer has to begin anew first. */
+  /** The transactional IDs that must be reinitialized before use. */
   private final ArrayDeque<String> lapsed = new ArrayDeque<>();
 
   private int count;
 
   /**
-   * A producer that may begin a transaction.
+   * A producer that can start a transaction.
    *
-   * @param id its producer id
-   * @param epoch of this transaction alone
-   * @param sinceNanos when it was told these, in monotonic time
+   * @param id the producer ID
+   * @param epoch the producer epoch, valid for one transaction
+   * @param sinceNanos the monotonic time at which the ID and epoch were received
    */
   record Producer(String transactionalId, long id, short epoch, long sinceNanos) {}
 
@@ -57,9 +62,9 @@ final class TransactionalProducers {
   }
 
   /**
-   * A producer for one transaction: to be given back as its end leaves it, or to begin anew.
+   * Acquires a producer for one transaction. The caller must release or abort it.
    *
-   * @return fails with 503 when all are in use
+   * @return the producer; fails with 503 if all are in use
    */
   CompletionStage<Producer> take() {
     String transactionalId;
@@ -76,7 +81,7 @@ final class TransactionalProducers {
         transactionalId = "milena-http-%d-%d".formatted(apis.nodeId(), count++);
       } else {
         throw new HttpFailure(
-            503, 503, COUNT_MAX + " transactions are under way here: send it again in a second");
+            503, 503, COUNT_MAX + " transactions are in progress on this node: retry in a second");
       }
     }
     return begin(transactionalId)
@@ -91,7 +96,7 @@ final class TransactionalProducers {
     lapsed.addLast(transactionalId);
   }
 
-  /** Its transaction has been committed. */
+  /** Releases a producer whose transaction has been committed. */
   void giveBack(String transactionalId, long id, short epoch) {
     giveBack(new Producer(transactionalId, id, epoch, clock.monotonicNanos()));
   }
@@ -100,7 +105,7 @@ final class TransactionalProducers {
     ready.addLast(producer);
   }
 
-  /** Aborts its transaction, if it is still open: a producer that begins anew does that. */
+  /** Aborts the producer's transaction, if it is still open, by reinitializing the producer. */
   void abort(Producer producer) {
     var _ =
         begin(producer.transactionalId())

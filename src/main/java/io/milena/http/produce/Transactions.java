@@ -46,18 +46,18 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * {@code POST /transactions}: records for several topics, and offsets of a group, of which all
- * count or none ({@link SentTransaction}). The answer comes once that is decided. From then on it
- * stands, whether or not the client is still there.
+ * Serves {@code POST /transactions}, which atomically writes records to several topics and commits
+ * a group's offsets ({@link SentTransaction}). The response is sent once the outcome is decided.
+ * The outcome is final even if the client has disconnected.
  */
 public final class Transactions {
 
   private static final int TOPIC_NOT_FOUND = 40403;
 
-  /** The last version that names topics instead of their ids. */
+  /** The last TxnOffsetCommit version that identifies topics by name instead of ID. */
   private static final short OFFSETS_VERSION = 5;
 
-  /** What is said of a record, about. */
+  /** The approximate size of one record's result in the response. */
   private static final int PLACE_BYTES = 100;
 
   private final HttpNode node;
@@ -77,7 +77,7 @@ public final class Transactions {
     this.producers = new TransactionalProducers(node, apis);
   }
 
-  /** What it serves. */
+  /** Returns the endpoints. */
   public List<Endpoint> endpoints() {
     return List.of(new Endpoint("POST", "/transactions", this::write).producing());
   }
@@ -100,7 +100,10 @@ public final class Transactions {
         });
   }
 
-  /** From here on this node acts in its own name: the transactional ids are its own. */
+  /**
+   * Authorizes and parses the offsets. Later steps run as the node, which owns the transactional
+   * IDs.
+   */
   private Map<TopicPartition, Long> toCommit(Client client, Offsets offsets) {
     client.require(AclOperation.READ, ResourceType.GROUP, offsets.group());
     return Positions.parseWhole(
@@ -111,7 +114,7 @@ public final class Transactions {
         });
   }
 
-  /** Every topic, with the records for it; none is created where another cannot be written to. */
+  /** Groups the records by topic. No topic is auto-created unless all are writable. */
   private CompletionStage<Map<TopicImage, List<NewRecord>>> toWrite(
       Exchange exchange, List<TopicRecord> all) {
     Map<String, List<NewRecord>> byName = new LinkedHashMap<>();
@@ -119,7 +122,7 @@ public final class Transactions {
       byName.computeIfAbsent(each.topic(), _ -> new ArrayList<>()).add(each.record());
     }
     byName.keySet().forEach(name -> topics.checkWritable(exchange, name, TOPIC_NOT_FOUND));
-    // The node writes them, and has no quota.
+    // Charge the client here, because the node produces the records and has no quota.
     exchange
         .apis()
         .count(
@@ -139,7 +142,7 @@ public final class Transactions {
     return there;
   }
 
-  /** One transaction under way. */
+  /** A transaction in progress. */
   private final class Writing {
     private final Producer producer;
     private final SentTransaction sent;
@@ -151,7 +154,9 @@ public final class Transactions {
       this.next = next;
     }
 
-    /** What became of each record, once all count; fails where none does. */
+    /**
+     * Returns each record's result after the commit, or fails if the transaction does not commit.
+     */
     CompletionStage<List<Produced>> write(Map<TopicImage, List<NewRecord>> there) {
       return CompletableFuture.completedFuture(there)
           .thenCompose(this::send)
@@ -185,7 +190,7 @@ public final class Transactions {
       return all.thenApply(_ -> inOrder(outcomes));
     }
 
-    /** In the order in which the records were sent; the first that was refused is named. */
+    /** Returns the results in request order, or throws for the first rejected record. */
     private List<Produced> inOrder(Map<String, Iterator<Produced>> outcomes) {
       List<Produced> all = new ArrayList<>(sent.records().size());
       for (TopicRecord each : sent.records()) {
@@ -249,7 +254,7 @@ public final class Transactions {
                           })));
     }
 
-    /** From here on the coordinator alone decides. */
+    /** Commits the transaction. From this point only the coordinator decides the outcome. */
     private CompletionStage<Void> commit() {
       EndTxnRequestData request =
           new EndTxnRequestData()
@@ -285,7 +290,7 @@ public final class Transactions {
         : failure;
   }
 
-  /** Whether somebody else has ended the transaction: its coordinator after a time, or an admin. */
+  /** Returns whether the transaction was ended by a coordinator timeout or an administrator. */
   private static boolean isEnded(Throwable failure) {
     return switch (Errors.forException(cause(failure))) {
       case PRODUCER_FENCED,
@@ -315,8 +320,8 @@ public final class Transactions {
     return new HttpFailure(
         504,
         504,
-        "it is not known whether the transaction was committed, as its coordinator did not answer:"
-            + " look at the topics, or at the group's offsets, before you send it again ("
+        "it is not known whether the transaction was committed, because its coordinator did not"
+            + " respond: check the topics or the group's offsets before you retry ("
             + cause(failure).getMessage()
             + ")");
   }

@@ -6,19 +6,19 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.ToLongFunction;
 
-/** Takes together what came while the last records were being written. */
+/** Batches the records that arrive while the previous batch is being produced. */
 public final class Waiting {
 
-  /** More than this does not wait: the client is not read from until it is written. */
+  /** The maximum pending size. Beyond it, reading from the client pauses. */
   private static final long BYTES_MAX = 1024 * 1024;
 
   private Waiting() {}
 
   /**
-   * Lists of what waited, in order; a single one that is larger than the bound is a list of its
-   * own.
+   * Returns a flow that batches pending elements in order. An element above the size limit forms
+   * its own batch.
    *
-   * @param sizeBytes of one
+   * @param sizeBytes returns the size of an element
    */
   public static <T> Flow<T, List<T>, NotUsed> together(ToLongFunction<T> sizeBytes) {
     return Flow.<T>create()

@@ -1,4 +1,4 @@
-/** Records that come by HTTP, on their way to the handler of Produce. */
+/** Delivers records received over HTTP to the Produce handler. */
 @NullMarked
 package io.milena.http.produce;
 

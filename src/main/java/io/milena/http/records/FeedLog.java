@@ -21,12 +21,12 @@ import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A partition, wherever it lies. Holds nothing between reads, which fail with 503 where no node
- * serves it.
+ * A local or remote partition for blocking reads. It holds no data between reads. A read fails with
+ * 503 if no node serves the partition.
  *
- * @param start first offset that there is
- * @param end of what may be read, exclusive
- * @param committedOnly leave out what was aborted
+ * @param start the log start offset
+ * @param end the end of the readable offsets, exclusive
+ * @param committedOnly whether to skip aborted records
  * @param transaction holds {@link Cursor#transaction} of the record that is being read
  */
 record FeedLog(
@@ -37,10 +37,12 @@ record FeedLog(
     AtomicReference<@Nullable String> transaction)
     implements RecordLog {
 
-  /** For a leader to answer. */
+  /** How long to wait for a leader's response. */
   private static final int WAIT_SECONDS = 10;
 
-  /** Some partitions of a topic in their order, as far as their leaders have them now. */
+  /**
+   * Returns the logs of the given partitions, in order, with their leaders' current offset ranges.
+   */
   static CompletionStage<List<FeedLog>> of(
       KafkaApis apis,
       Feeds feeds,
@@ -83,7 +85,7 @@ record FeedLog(
             return new Read(cursor.next(), bytes);
           }
         }
-        // What was aborted counts, too.
+        // Skipped aborted records count toward the limit too.
         bytes = Math.max(bytes, (long) stretches * Cursor.READ_BYTES);
         if (bytes >= bytesMax) {
           break;
@@ -100,7 +102,7 @@ record FeedLog(
     }
   }
 
-  /** Waits for the next stretch; false where nothing is left before an offset. */
+  /** Waits for the next chunk. Returns false if there are no more records before {@code to}. */
   private boolean fill(Cursor cursor, long to, Semaphore arrivals) throws IOException {
     long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(WAIT_SECONDS);
     while (cursor.next() < to) {
@@ -110,7 +112,7 @@ record FeedLog(
       if (cursor.next() < to && !arrives(arrivals, deadlineNanos - System.nanoTime())) {
         throw HttpFailure.of(
             Errors.LEADER_NOT_AVAILABLE,
-            "no node serves %s at offset %d now: ask again"
+            "no node serves %s at offset %d now: try again"
                 .formatted(feed.partition(), cursor.next()));
       }
     }
@@ -121,7 +123,7 @@ record FeedLog(
     try {
       return withinNanos > 0 && arrivals.tryAcquire(withinNanos, TimeUnit.NANOSECONDS);
     } catch (InterruptedException _) {
-      // Not set again: an interrupted thread closes the next segment file that it reads.
+      // Do not restore the interrupt flag: it would close the next segment file that is read.
       return false;
     }
   }

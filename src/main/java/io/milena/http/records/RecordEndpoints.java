@@ -38,12 +38,12 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.utils.Utils;
 
-/** {@code /records}: pages of a topic, and sending records again. */
+/** Serves {@code /records}, which pages through a topic and resends records. */
 public final class RecordEndpoints {
 
   private static final int LIMIT = 50;
 
-  /** Of a page, and to be sent again by one request. */
+  /** The maximum number of records in a page or a resend request. */
   static final int RECORDS_MAX = 1_000;
 
   private final HttpNode node;
@@ -62,7 +62,7 @@ public final class RecordEndpoints {
     this.decoder = decoder;
   }
 
-  /** What it serves. */
+  /** Returns the endpoints. */
   public List<Endpoint> endpoints() {
     return List.of(
         new Endpoint("GET", "/records", exchange -> page(exchange, ReadQuery.of(exchange)))
@@ -71,14 +71,14 @@ public final class RecordEndpoints {
         new Endpoint("POST", "/records:resend", this::resend).producing());
   }
 
-  /** For other endpoints that read records. */
+  /** Returns a reader for other endpoints that read records. */
   public Tails tails() {
     return new Tails(feeds, searchers);
   }
 
   private TopicImage toRead(Exchange exchange, String name) {
     if (name.isEmpty()) {
-      throw HttpFailure.badRequest("topic is missing: say of which topic the records are");
+      throw HttpFailure.badRequest("topic is missing: specify the topic to read");
     }
     exchange.client().require(AclOperation.READ, ResourceType.TOPIC, name);
     TopicImage topic = node.metadata().image().topic(name);
@@ -88,15 +88,17 @@ public final class RecordEndpoints {
     return topic;
   }
 
-  /** The position is in the body: that of many partitions fits no header. */
+  /**
+   * Returns a page for a position in the body, since many partitions exceed the header size limit.
+   */
   private CompletionStage<HttpResponse> search(Exchange exchange) {
     return bodies
         .json(exchange)
         .thenCompose(body -> {
           if (body.size() != 1 || !body.path("position").isTextual()) {
             throw HttpFailure.badRequest(
-                "send {\"position\": \"...\"} alone: all else is in the query, as for GET"
-                    + " /records");
+                "the body must contain only {\"position\": \"...\"}: pass all other parameters in"
+                    + " the query, as for GET /records");
           }
           return page(exchange, ReadQuery.of(exchange).at(body.path("position").asText()));
         });
@@ -109,7 +111,7 @@ public final class RecordEndpoints {
         switch (exchange.query("direction").orElse("backward")) {
           case "backward" -> true;
           case "forward" -> false;
-          default -> throw HttpFailure.badRequest("direction is backward or forward");
+          default -> throw HttpFailure.badRequest("direction must be backward or forward");
         };
     List<TopicPartition> asked = partitions(topic, query::reads);
     Page page =
@@ -138,7 +140,7 @@ public final class RecordEndpoints {
         .toList();
   }
 
-  /** The places to begin at, whatever the partitions hold; one that has none is at its start. */
+  /** Returns the unclamped start positions. A partition without one begins at its log start. */
   private CompletionStage<Map<TopicPartition, Long>> beginnings(
       Exchange exchange, ReadQuery query, List<TopicPartition> partitions, boolean isBackward) {
     if (!query.position().isEmpty()) {
@@ -150,8 +152,8 @@ public final class RecordEndpoints {
             exchange.query("from").orElse(isBackward ? "latest" : "earliest"),
             node.clock().wallClockMs());
     if (from instanceof StartOffset.Latest) {
-      // Not asked for twice: a record that came between would be neither on a page nor behind
-      // "end".
+      // Do not query the end offsets twice: a record appended in between would be neither on a page
+      // nor after "end".
       return CompletableFuture.completedFuture(
           partitions.stream().collect(Collectors.toMap(each -> each, _ -> Long.MAX_VALUE)));
     }
@@ -163,7 +165,7 @@ public final class RecordEndpoints {
         });
   }
 
-  /** Who goes backward from an offset or a time wants its record, too. */
+  /** Moves a position forward by one, so that a backward search includes the record at it. */
   private static StartOffset behind(StartOffset place) {
     return switch (place) {
       case StartOffset.At(long offset) when offset < Long.MAX_VALUE ->
@@ -173,7 +175,7 @@ public final class RecordEndpoints {
     };
   }
 
-  /** A page that is asked for. */
+  /** A requested page. */
   private record Page(
       TopicImage topic,
       List<TopicPartition> asked,
@@ -182,7 +184,10 @@ public final class RecordEndpoints {
       RecordFilter filter,
       RecordJson json) {
 
-    /** Partitions without a log are left out, and keep their places for a later page. */
+    /**
+     * Reads the page. Partitions without a log are skipped and keep their positions for later
+     * pages.
+     */
     HttpResponse read(List<FeedLog> logs, Map<TopicPartition, Long> from, Decoding decoding) {
       List<Scan> scans = new ArrayList<>();
       Map<TopicPartition, Long> ends = new HashMap<>();

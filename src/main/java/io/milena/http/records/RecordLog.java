@@ -6,29 +6,30 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.apache.kafka.common.record.internal.Record;
 
-/** The records of a partition, for a reader that may wait. */
+/** A blocking reader of a partition's records. */
 @FunctionalInterface
 interface RecordLog {
 
   /**
-   * How far a read has come.
+   * The progress of a read.
    *
-   * @param reached offset before which all was read: beyond where it began, and not beyond its end
-   * @param bytes that it took, about
+   * @param reached the offset before which everything was read; greater than the read's start and
+   *     at most its end
+   * @param bytes the approximate number of bytes read
    */
   record Read(long reached, long bytes) {}
 
   /**
-   * Reads records in the order of their offsets.
+   * Reads records in offset order.
    *
-   * @param from inclusive
-   * @param to exclusive, greater than {@code from}
-   * @param bytesMax it ends early once it has taken so many
-   * @param reader takes a record, and says whether it wants more
+   * @param from the first offset, inclusive
+   * @param to the end offset, exclusive; greater than {@code from}
+   * @param bytesMax the number of bytes after which the read stops early
+   * @param reader receives each record and returns whether to continue
    */
   Read read(long from, long to, long bytesMax, Predicate<Record> reader);
 
-  /** Reads those records of some offsets that are there; offsets that lie close, in one go. */
+  /** Reads the records at the given offsets, if they exist. Nearby offsets share one read. */
   default void readEach(NavigableSet<Long> offsets, Consumer<Record> reader) {
     Long next = offsets.ceiling(0L);
     while (next != null) {

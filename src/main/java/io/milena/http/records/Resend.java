@@ -31,12 +31,13 @@ import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One request to produce records again: the same keys, values and headers, with the time of now.
- * Those of a partition keep the order of their offsets, and one that is named twice is sent once.
+ * A request to produce records again with the same keys, values and headers, but the current
+ * timestamp. The records of a partition are sent in offset order, and a record that is listed twice
+ * is sent once.
  */
 final class Resend {
 
-  /** So much is read before it is sent. */
+  /** The number of bytes to buffer before producing. */
   private static final int PORTION_BYTES = 1024 * 1024;
 
   private final TopicImage topic;
@@ -47,10 +48,10 @@ final class Resend {
   private final boolean isDryRun;
   private final ObjectNode answer = Answers.object();
 
-  /** The answer's entries for records that have not been read, by partition and offset. */
+  /** The response entries of records that have not been read yet, by partition and offset. */
   private final Map<Integer, NavigableMap<Long, ObjectNode>> unread = new HashMap<>();
 
-  /** Read and not sent, by the name of the topic that they go to. */
+  /** The records that were read but not yet produced, by target topic. */
   private final Map<String, List<Copy>> portion = new HashMap<>();
 
   private long portionBytes;
@@ -58,9 +59,11 @@ final class Resend {
   private record Copy(TopicImage to, NewRecord record, ObjectNode outcome) {}
 
   /**
-   * @param topic that has the records; the client may read it
-   * @param producer writes in the client's name
-   * @throws HttpFailure 400 or 413 for what the body should not say
+   * Parses a request.
+   *
+   * @param topic the source topic, which the client must be allowed to read
+   * @param producer produces as the client's principal
+   * @throws HttpFailure 400 if the body is invalid, 413 if it lists too many records
    */
   Resend(
       TopicImage topic,
@@ -77,7 +80,7 @@ final class Resend {
         switch (body.path("to").asText()) {
           case "origin" -> true;
           case "same" -> false;
-          default -> throw HttpFailure.badRequest("to is origin, for dead letters, or same");
+          default -> throw HttpFailure.badRequest("to must be origin (for dead letters) or same");
         };
     if (!isToOrigin) {
       client.require(AclOperation.WRITE, ResourceType.TOPIC, topic.name());
@@ -100,7 +103,8 @@ final class Resend {
     int partition = named.path("partition").asInt(-1);
     long offset = named.path("offset").asLong(-1);
     if (partition < 0 || offset < 0) {
-      throw HttpFailure.badRequest(named + " is no record: say its partition and offset");
+      throw HttpFailure.badRequest(
+          named + " does not identify a record: specify its partition and offset");
     }
     return unread
         .computeIfAbsent(partition, _ -> new TreeMap<>())
@@ -108,16 +112,16 @@ final class Resend {
             offset, _ -> Answers.object().put("partition", partition).put("offset", offset));
   }
 
-  /** Whether it names a record of this partition. */
+  /** Returns whether the request lists a record of this partition. */
   boolean reads(int partition) {
     return unread.containsKey(partition);
   }
 
   /**
-   * Reads and sends, and waits for both.
+   * Reads and produces the records, blocking until both are done.
    *
-   * @param logs of the partitions that it {@link #reads}
-   * @return what became of each record, in the order of the request
+   * @param logs the logs of the partitions that the request {@link #reads}
+   * @return the result of each record, in request order
    */
   ObjectNode run(List<FeedLog> logs) {
     for (FeedLog log : logs) {
@@ -132,7 +136,7 @@ final class Resend {
                     record,
                     Objects.requireNonNull(outcomes.remove(record.offset()))));
       } catch (HttpFailure unreadable) {
-        // Others may have been sent, and the client has to learn which.
+        // Report the error per record, because others may already have been produced.
         outcomes.values().forEach(outcome -> outcome.put("error", unreadable.getMessage()));
         outcomes.clear();
       }
@@ -158,12 +162,12 @@ final class Resend {
     } else {
       outcome.put(
           "error",
-          "its headers do not say where it came from; Kafka Connect writes them with"
+          "its headers do not specify its source; Kafka Connect adds them with"
               + " errors.deadletterqueue.context.headers.enable=true");
     }
   }
 
-  /** With bytes of its own: the record's would keep all that was read with them in memory. */
+  /** Copies a record, whose buffers would otherwise retain the whole chunk that was read. */
   private static NewRecord copy(Record record, @Nullable Integer partition, List<Header> headers) {
     return new NewRecord(
         partition,
@@ -176,11 +180,11 @@ final class Resend {
   private void add(String name, NewRecord record, ObjectNode outcome) {
     TopicImage to = image.topic(name);
     if (!Topic.isValid(name)) {
-      outcome.put("error", "what its headers say it came from is no name of a topic");
+      outcome.put("error", "invalid source topic name in the dead-letter headers");
     } else if (!client.allows(AclOperation.WRITE, ResourceType.TOPIC, name)) {
       outcome.put("error", client.principal() + " may not write to topic " + name);
     } else if (to == null) {
-      outcome.put("error", "it came from topic " + name + ", which is not there: create it");
+      outcome.put("error", "it came from topic " + name + ", which does not exist: create it");
     } else if (record.partition() != null && !to.has(record.partition())) {
       outcome.put(
           "error",

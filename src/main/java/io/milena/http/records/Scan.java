@@ -7,18 +7,18 @@ import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The search of one partition, a step at a time. Logs can only be read forward, so it goes backward
- * by windows of offsets, whose width follows the size of the records. Of what it finds it keeps
- * only offsets and timestamps.
+ * An incremental search of one partition. Logs can only be read forward, so a backward search reads
+ * windows of offsets, whose width adapts to the record size. It retains only the offsets and
+ * timestamps of matches.
  *
- * <p>Its places lie between records: place 5 is behind offset 4, and before offset 5.
+ * <p>Positions lie between records: position 5 is after offset 4 and before offset 5.
  */
 final class Scan {
 
-  /** What a step should read. */
+  /** The target number of bytes per step. */
   private static final int STEP_BYTES = 512 * 1024;
 
-  /** A window that has more is given up for a narrower one. */
+  /** A window with more bytes is abandoned for a narrower one. */
   private static final int WINDOW_BYTES_MAX = 4 * STEP_BYTES;
 
   /** Small, as every request makes a first step in every partition. */
@@ -26,7 +26,7 @@ final class Scan {
 
   private static final int GROWTH_MAX = 8;
 
-  /** A record that is wanted. */
+  /** A matching record. */
   record Hit(Scan scan, long offset, long timestampMs) {}
 
   private final TopicPartition partition;
@@ -34,20 +34,22 @@ final class Scan {
   private final boolean isBackward;
   private final long goal;
 
-  /** Found and not taken, in the order of the search. */
+  /** The matches that have not been taken yet, in search order. */
   private final ArrayDeque<Hit> hits = new ArrayDeque<>(0);
 
-  /** The place up to which all was looked at. */
+  /** The position up to which all records have been examined. */
   private long frontier;
 
-  /** Of the record that is nearest to the frontier. */
+  /** The timestamp of the record nearest to the frontier. */
   private long frontierTimestampMs;
 
   private long width = FIRST_WIDTH;
 
   /**
-   * @param from place to begin at
-   * @param goal place to end at, before or behind it
+   * Creates a scan.
+   *
+   * @param from the start position
+   * @param goal the end position, before or after the start
    */
   Scan(TopicPartition partition, RecordLog log, long from, long goal) {
     this.partition = partition;
@@ -66,23 +68,25 @@ final class Scan {
     return log;
   }
 
-  /** The place to go on from: all that is wanted up to there has been taken. */
+  /** Returns the position to resume from. All matches up to it have been taken. */
   long position() {
     return hits.isEmpty() ? frontier : hits.getFirst().offset() + (isBackward ? 1 : 0);
   }
 
-  /** Offsets from the position to the goal. */
+  /** Returns the number of offsets between the position and the goal. */
   long remaining() {
     return Math.abs(goal - position());
   }
 
-  /** The scan with the least has the next turn: by the time of its next hit, or of its frontier. */
+  /**
+   * Returns the merge priority, lowest first, from the timestamp of the next hit or the frontier.
+   */
   long rank() {
     long timestampMs = hits.isEmpty() ? frontierTimestampMs : hits.getFirst().timestampMs();
     return isBackward ? -timestampMs : timestampMs;
   }
 
-  /** The next hit; null where it takes a step to know. */
+  /** Removes and returns the next hit, or null if another step is needed. */
   @Nullable Hit take() {
     return hits.pollFirst();
   }
@@ -93,9 +97,9 @@ final class Scan {
   }
 
   /**
-   * Looks at one offset more, at least. Only while some remain, and all hits are taken.
+   * Examines at least one more offset. Call it only if offsets remain and all hits were taken.
    *
-   * @param hitsMax to keep, 1 or more
+   * @param hitsMax the maximum number of hits to retain, at least 1
    */
   void step(Predicate<Record> wanted, int hitsMax) {
     width = Math.min(width, remaining());
@@ -127,7 +131,7 @@ final class Scan {
       Window window = new Window(wanted, hitsMax);
       RecordLog.Read read = log.read(from, frontier, WINDOW_BYTES_MAX, window::add);
       if (read.reached() == frontier) {
-        // Where there was no room for all hits, what lies before those that are kept is read again.
+        // If hits were dropped, the offsets before the retained hits are read again later.
         boolean isFull = hits.size() == hitsMax;
         Hit nearest = isFull ? hits.getLast() : window.first;
         frontier = isFull ? hits.getLast().offset() : from;
@@ -144,12 +148,12 @@ final class Scan {
     return new Hit(this, record.offset(), record.timestamp());
   }
 
-  /** Takes the records of a backward step, oldest first, and keeps the newest hits. */
+  /** Receives the records of a backward step, oldest first, and retains the newest hits. */
   private final class Window {
     private final Predicate<Record> wanted;
     private final int hitsMax;
 
-    /** Whether wanted or not. */
+    /** The first record of the window, whether or not it matches. */
     private @Nullable Hit first;
 
     Window(Predicate<Record> wanted, int hitsMax) {

@@ -19,35 +19,35 @@ import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes one page of records: merges the scans of partitions by timestamp, while each keeps the
- * order of its offsets. Afterwards the scans' positions are where the next page begins; one of them
- * at least has moved, however little time there was.
+ * Builds one page of records by merging the scans of partitions by timestamp, preserving offset
+ * order within each. Afterward, the scans' positions are the start of the next page. At least one
+ * scan always advances, even if time runs out.
  *
- * <p>Records are first found and then read again, so that memory does not grow with the number of
+ * <p>Records are first located and then read again, so that memory does not grow with the number of
  * partitions.
  */
 final class Search {
 
-  /** How long it goes on once it has looked into every partition. */
+  /** How long the search continues after the first step in every partition. */
   private static final Duration TIME = Duration.ofMillis(300);
 
   /**
-   * For that first look, without which there is no order. Partitions that it does not reach are
-   * left for later pages.
+   * The time limit for the first steps, which establish the merge order. Partitions that are not
+   * reached in time are left for later pages.
    */
   private static final Duration FIRST_LOOK_TIME = Duration.ofSeconds(3);
 
-  /** A page ends early at this size, but has one record however large. */
+  /** The size at which a page ends early. It always includes one record, however large. */
   static final int PAGE_BYTES_MAX = 2 * 1024 * 1024;
 
-  /** That all scans keep together. */
+  /** The maximum number of hits that all scans retain together. */
   private static final int HITS_MAX = 50_000;
 
   private final List<Scan> scans;
   private final Predicate<Record> wanted;
   private final LongSupplier nanoTime;
 
-  /** The page in its order; null for a record that has not been read again, or is gone by now. */
+  /** The page in order. A value is null if its record has not been reread or no longer exists. */
   private final SequencedMap<Scan.Hit, byte @Nullable []> page = new LinkedHashMap<>();
 
   private long pageBytes;
@@ -59,10 +59,10 @@ final class Search {
   }
 
   /**
-   * The page; to be asked for once.
+   * Returns the page. Call this only once.
    *
-   * @param limit records at most, 1 or more
-   * @param writer makes of a record what the page has of it
+   * @param limit the maximum number of records, at least 1
+   * @param writer serializes a record for the page
    */
   List<byte[]> page(int limit, BiFunction<TopicPartition, Record, byte[]> writer) {
     if (!scans.isEmpty()) {
@@ -131,7 +131,7 @@ final class Search {
             });
   }
 
-  /** Leaves to the next page what this one has no room for. */
+  /** Defers records that exceed the page size to the next page. */
   private void shorten() {
     while (pageBytes > PAGE_BYTES_MAX && page.size() > 1) {
       Scan.Hit last = page.sequencedKeySet().getLast();

@@ -15,19 +15,19 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 
 /**
- * The threads that search, and what all searches of a node may take together: half a core, and the
- * memory of {@value #THREADS} pages. There are no threads while nobody searches.
+ * The thread pool for searches. All searches on a node share half a core and the memory of {@value
+ * #THREADS} pages. The threads exit when idle.
  */
 final class Searchers {
 
-  /** More than one, as some wait for other nodes. */
+  /** More than one, because a search may wait for other nodes. */
   private static final int THREADS = 3;
 
   private static final int WAITING_MAX = 32;
   private static final int IDLE_SECONDS = 10;
   private static final double CORES = 0.5;
 
-  /** So much idle time is saved up: who turns pages by hand never waits. */
+  /** The maximum idle time credited to the budget, so that interactive paging is never delayed. */
   private static final Duration SAVED_MAX = Duration.ofSeconds(2);
 
   private final ThreadPoolExecutor threads =
@@ -39,7 +39,7 @@ final class Searchers {
           new LinkedBlockingQueue<>(WAITING_MAX),
           Thread.ofPlatform().name("milena-search-", 1).daemon().factory());
 
-  /** When the CPU time that was used so far is within the budget. */
+  /** The time at which the CPU used so far is within the budget again. */
   private final AtomicLong paidNanos = new AtomicLong(System.nanoTime() - SAVED_MAX.toNanos());
 
   Searchers() {
@@ -47,16 +47,19 @@ final class Searchers {
   }
 
   /**
-   * Runs a search when its turn has come.
+   * Queues a search.
    *
-   * @throws HttpFailure 503 where too many wait
+   * @throws HttpFailure 503 if the queue is full
    */
   <T> CompletionStage<T> run(Supplier<T> search) {
     try {
       return CompletableFuture.supplyAsync(() -> paced(search), threads);
     } catch (RejectedExecutionException _) {
       throw new HttpFailure(
-          503, 503, WAITING_MAX + " searches wait at this node already: ask again, or at another");
+          503,
+          503,
+          WAITING_MAX
+              + " searches are already queued on this node: try again, or use another node");
     }
   }
 

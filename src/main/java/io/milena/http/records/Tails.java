@@ -22,9 +22,9 @@ public final class Tails {
   private final Searchers searchers;
 
   /**
-   * What was read.
+   * The result of a read.
    *
-   * @param next the offset at which to go on
+   * @param next the offset to continue from
    */
   public record Tail<T>(List<T> found, long next) {}
 
@@ -34,7 +34,7 @@ public final class Tails {
   }
 
   /**
-   * What {@code reader} finds from an offset to the end, or in the first 8 MiB of that.
+   * Returns what {@code reader} finds from an offset to the end of the log, reading at most 8 MiB.
    *
    * @throws HttpFailure if the client may not read the topic
    */

@@ -1,7 +1,7 @@
 /**
- * Browsing records: pages of a topic, backward or forward, and sending some again. {@link
- * io.milena.http.records.Search} has the rules, and waits for what it reads; {@link
- * io.milena.http.records.Searchers} has the threads on which it may, and their budget.
+ * Record browsing: paging backward or forward through a topic, and resending records. {@link
+ * io.milena.http.records.Search} implements the search with blocking reads; {@link
+ * io.milena.http.records.Searchers} provides its threads and CPU budget.
  */
 @NullMarked
 package io.milena.http.records;

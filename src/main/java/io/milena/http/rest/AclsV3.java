@@ -45,7 +45,10 @@ import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourcePatternFilter;
 import org.apache.kafka.common.resource.ResourceType;
 
-/** ACLs in version 3: found, created and deleted by the Kafka APIs, in the client's name. */
+/**
+ * The REST v3 ACL endpoints, which describe, create and delete ACLs through the Kafka APIs as the
+ * client's principal.
+ */
 public final class AclsV3 {
 
   private static final String PATH = "/v3/clusters/{cluster_id}/acls";
@@ -58,7 +61,7 @@ public final class AclsV3 {
     this.bodies = bodies;
   }
 
-  /** What it serves. */
+  /** Returns the endpoints. */
   public List<Endpoint> endpoints() {
     return List.of(
         new Endpoint("GET", PATH, this::find),
@@ -109,7 +112,9 @@ public final class AclsV3 {
         });
   }
 
-  /** Who means all says ANY: a request that says nothing does not delete everything. */
+  /**
+   * Deletes matching ACLs. ANY must be explicit, so that an empty request cannot delete all ACLs.
+   */
   private CompletionStage<HttpResponse> delete(Exchange exchange) {
     ResourcesV3 resources = ResourcesV3.inCluster(exchange, node.clusterId());
     DeleteAclsRequestData request =
@@ -137,8 +142,10 @@ public final class AclsV3 {
   }
 
   /**
-   * @param sent the fields of a query or a body
-   * @param otherwise stands for a type, operation or permission that is not sent
+   * Builds an ACL filter.
+   *
+   * @param sent the query parameters or body fields
+   * @param otherwise the value to use for a missing type, operation or permission
    */
   private static AclBindingFilter filter(
       Function<String, Optional<String>> sent, String otherwise) {
@@ -164,8 +171,8 @@ public final class AclsV3 {
     return known.stream()
         .filter(each -> each.name().equalsIgnoreCase(word))
         .findFirst()
-        .orElseThrow(
-            () -> HttpFailure.badRequest("%s is %s: say one of %s".formatted(field, word, known)));
+        .orElseThrow(() ->
+            HttpFailure.badRequest("%s is %s: specify one of %s".formatted(field, word, known)));
   }
 
   private static AclBinding one(AclBindingFilter filter) {
@@ -173,8 +180,8 @@ public final class AclsV3 {
     AccessControlEntryFilter entry = filter.entryFilter();
     if (!filter.matchesAtMostOne() || !resource.patternType().isSpecific()) {
       throw HttpFailure.badRequest(
-          "an ACL has a resource_name, a principal and a host, which may be *; ANY and MATCH are"
-              + " only for finding some");
+          "an ACL requires a resource_name, a principal and a host, which may be *; ANY and MATCH"
+              + " are only valid in filters");
     }
     return new AclBinding(
         new ResourcePattern(resource.resourceType(), resource.name(), resource.patternType()),
@@ -204,7 +211,7 @@ public final class AclsV3 {
         .put("permission", acl.entry().permissionType().name());
   }
 
-  /** The query that finds, or deletes, this one alone. */
+  /** Returns the URL whose query matches only this ACL. */
   private static String url(ResourcesV3 resources, ObjectNode fields) {
     return fields.properties().stream()
         .map(field ->

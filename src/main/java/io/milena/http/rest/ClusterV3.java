@@ -31,7 +31,7 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
-/** Version 3: clusters, brokers and topics. */
+/** The REST v3 endpoints for clusters, brokers and topics. */
 public final class ClusterV3 {
 
   static final String CLUSTER = "/v3/clusters/{cluster_id}";
@@ -46,7 +46,7 @@ public final class ClusterV3 {
     this.bodies = bodies;
   }
 
-  /** What it serves. */
+  /** Returns the endpoints. */
   public List<Endpoint> endpoints() {
     return List.of(
         new Endpoint("GET", "/v3/clusters", exchange -> Answers.now(clusters(exchange))),
@@ -198,7 +198,7 @@ public final class ClusterV3 {
             .setName(name)
             .setNumPartitions(body.path("partitions_count").asInt(-1))
             .setReplicationFactor(
-                // What is too large for the protocol is too large for a cluster.
+                // Clamp instead of overflowing: the maximum is rejected as too large as well.
                 (short) Math.min(Short.MAX_VALUE, body.path("replication_factor").asInt(-1)));
     for (Map.Entry<String, JsonNode> each : body.path("replicas_assignments").properties()) {
       topic.assignments().add(assignment(each.getKey(), each.getValue()));
@@ -231,12 +231,14 @@ public final class ClusterV3 {
         });
   }
 
-  /** {@code "0": [1, 2]}: partition 0 is to be on brokers 1 and 2, the leader first. */
+  /**
+   * Parses an assignment: {@code "0": [1, 2]} places partition 0 on brokers 1 and 2, leader first.
+   */
   private static CreateTopicsRequestData.CreatableReplicaAssignment assignment(
       String partition, JsonNode brokers) {
     if (!partition.matches("\\d{1,9}") || !brokers.isArray()) {
       throw HttpFailure.badRequest(
-          "replicas_assignments names the brokers of each partition: {\"0\": [1, 2], \"1\": [2,"
+          "replicas_assignments must list the brokers of each partition: {\"0\": [1, 2], \"1\": [2,"
               + " 3]}");
     }
     List<Integer> ids = new ArrayList<>();
@@ -289,8 +291,8 @@ public final class ClusterV3 {
           403,
           403,
           name
-              + " is the cluster's own, and all groups lose their offsets with it: if that is"
-              + " meant, 'bin/milena topics delete' does it");
+              + " is an internal topic, and deleting it can lose the offsets of all groups: to"
+              + " delete it anyway, use 'bin/milena topics delete'");
     }
     var _ = named(exchange);
     DeleteTopicsRequestData request =

@@ -33,7 +33,7 @@ import org.apache.kafka.common.requests.DescribeConfigsResponse;
 import org.apache.kafka.common.resource.ResourceType;
 import org.jspecify.annotations.Nullable;
 
-/** Version 3: the configurations of topics, of brokers, and the brokers' common one. */
+/** The REST v3 endpoints for topic, broker and cluster-wide default configurations. */
 public final class ConfigsV3 {
 
   private final HttpNode node;
@@ -45,13 +45,13 @@ public final class ConfigsV3 {
   }
 
   /**
-   * What has configurations.
+   * A resource that has configurations.
    *
-   * @param name as the Kafka protocol has it
-   * @param path of its configurations, below the cluster
-   * @param crn its part of the names of its configurations
-   * @param kind of one of them
-   * @param identity puts what names the owner into one of them
+   * @param name the resource name in the Kafka protocol
+   * @param path the path of its configurations, relative to the cluster
+   * @param crn the prefix of its configurations' resource names (CRNs)
+   * @param kind the {@code kind} of each configuration
+   * @param identity adds the fields that identify the owner to a configuration
    */
   private record Owner(
       ConfigResource.Type type,
@@ -81,7 +81,7 @@ public final class ConfigsV3 {
           config -> config.put("broker_id", id));
     }
 
-    /** What all brokers have in common. */
+    /** Returns the owner of the cluster-wide broker defaults. */
     static Owner brokers() {
       return new Owner(
           ConfigResource.Type.BROKER,
@@ -93,10 +93,10 @@ public final class ConfigsV3 {
     }
   }
 
-  /** What it serves. */
+  /** Returns the endpoints. */
   public List<Endpoint> endpoints() {
     List<Endpoint> all = new ArrayList<>();
-    // What names no topic or broker comes first.
+    // The wildcard paths must precede the paths that name a topic or broker.
     all.add(
         new Endpoint(
             "GET",
@@ -178,7 +178,7 @@ public final class ConfigsV3 {
                             body.path("validate_only").asBoolean()))));
   }
 
-  /** What a broker's own file says, only that broker knows. */
+  /** Returns the node to query. Only a broker itself knows its static configuration. */
   private static int at(KafkaApis apis, Owner owner) {
     if (owner.type() == ConfigResource.Type.BROKER && !owner.name().isEmpty()) {
       int broker = Integer.parseInt(owner.name());
@@ -305,7 +305,8 @@ public final class ConfigsV3 {
             case "SET" -> set(name, each.path("value"));
             case "DELETE" -> change(name, null, AlterConfigOp.OpType.DELETE);
             default ->
-                throw HttpFailure.badRequest("operation is " + operation + ": say SET or DELETE");
+                throw HttpFailure.badRequest(
+                    "operation is " + operation + ": specify SET or DELETE");
           });
     }
     if (changes.isEmpty()) {

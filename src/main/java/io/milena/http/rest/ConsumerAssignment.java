@@ -17,28 +17,28 @@ import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The partitions that a consumer reads, and where it is in each. A partition begins as soon as it
- * is known where; while it has no leader that is asked again, and the others do not wait for it.
- * One whose topic is deleted and created anew is read from its first record.
+ * The partitions assigned to a consumer and its position in each. A partition becomes readable as
+ * soon as its start offset is known. The lookup is retried while a partition has no leader, without
+ * delaying the others. If a topic is deleted and recreated, it is read from its first record.
  */
 final class ConsumerAssignment {
 
-  /** Says where partitions begin. */
+  /** Looks up the start offsets of partitions. */
   @FunctionalInterface
   interface Beginnings {
 
     /**
-     * Asks once.
+     * Makes one lookup attempt.
      *
-     * @param found told of partitions as it becomes known, on any thread; of those that nobody can
-     *     tell of now it is not told
-     * @return completes when all of it has been told
+     * @param found receives offsets as they become known, on any thread; partitions whose offsets
+     *     are currently unavailable are omitted
+     * @return a stage that completes after the last call of {@code found}
      */
     CompletionStage<Void> find(
         List<TopicPartition> partitions, Consumer<Map<TopicPartition, Long>> found);
   }
 
-  /** In place of an offset: it is not known yet where the partition begins. */
+  /** The position of a partition whose start offset is not known yet. */
   private static final long UNKNOWN = -1;
 
   private final Function<String, @Nullable Uuid> topicIds;
@@ -46,23 +46,25 @@ final class ConsumerAssignment {
   private final Executor later;
   private final Map<TopicPartition, Long> positions = new LinkedHashMap<>();
 
-  /** Id of the topic that each position is in. */
+  /** The ID of the topic that each position refers to. */
   private final Map<TopicPartition, Uuid> topics = new HashMap<>();
 
-  /** Of the present assignment: what was asked for an earlier one comes too late. */
+  /** The sequence number of the current assignment, used to ignore stale lookup results. */
   private int number;
 
   private boolean suspended;
   private @Nullable HttpFailure failure;
 
-  /** Once there are partitions to read, or it is known that there are none now. */
+  /** Completes when there are partitions to read, or it is known that there are currently none. */
   private CompletableFuture<Void> settled = CompletableFuture.completedFuture(null);
 
   private CompletableFuture<Void> changed = new CompletableFuture<>();
 
   /**
-   * @param topicIds the present id of a topic by its name, null while there is none
-   * @param later runs a task after a pause
+   * Creates an empty assignment.
+   *
+   * @param topicIds returns the current ID of a topic, or null if the topic does not exist
+   * @param later runs a task after a backoff
    */
   ConsumerAssignment(
       Function<String, @Nullable Uuid> topicIds, Beginnings beginnings, Executor later) {
@@ -71,12 +73,12 @@ final class ConsumerAssignment {
     this.later = later;
   }
 
-  /** There is none any more, and none will come. */
+  /** Clears the assignment when no new one is expected. */
   void clear() {
     clear(CompletableFuture.completedFuture(null));
   }
 
-  /** There is none until a group gives one. */
+  /** Clears the assignment until the group provides a new one. */
   void await() {
     clear(new CompletableFuture<>());
   }
@@ -97,11 +99,10 @@ final class ConsumerAssignment {
   }
 
   /**
-   * Takes these partitions in place of those before; the ones that were among them go on where they
-   * are.
+   * Replaces the assigned partitions. Partitions that were already assigned keep their positions.
    *
-   * @return completes when those have begun that can; fails when it cannot be asked now where they
-   *     begin, which is tried again nevertheless
+   * @return a stage that completes when the available start offsets are known; it fails if the
+   *     lookup fails, although the lookup is still retried
    */
   CompletionStage<Void> assign(Collection<TopicPartition> partitions) {
     int present;
@@ -125,13 +126,13 @@ final class ConsumerAssignment {
             .whenComplete((_, _) -> {
               if (!open(asked).isEmpty()) {
                 later.execute(() -> {
-                  var _ = begin(asked); // Asks again by itself when it fails.
+                  var _ = begin(asked); // Retries automatically on failure.
                 });
               }
             });
   }
 
-  /** Partitions that have not begun; none for an assignment that is over. */
+  /** Returns the partitions without a start offset, or none if the assignment is stale. */
   private synchronized List<TopicPartition> open(int asked) {
     List<TopicPartition> open = new ArrayList<>();
     if (asked == number) {
@@ -149,7 +150,7 @@ final class ConsumerAssignment {
       if (asked != number) {
         return;
       }
-      // Unless the client has said meanwhile where to read.
+      // Keep any position that the client has set in the meantime.
       found.forEach((partition, first) -> positions.replace(partition, UNKNOWN, first));
     }
     wake();
@@ -168,9 +169,9 @@ final class ConsumerAssignment {
   }
 
   /**
-   * Nothing is read until partitions are assigned anew, which may be the same.
+   * Suspends reading until the next assignment, which may contain the same partitions.
    *
-   * @return where it was in each
+   * @return the position in each partition
    */
   synchronized Map<TopicPartition, Long> suspend() {
     number++;
@@ -178,7 +179,7 @@ final class ConsumerAssignment {
     return positions();
   }
 
-  /** Who reads is told of it from now on. */
+  /** Makes subsequent reads fail with the given error. */
   void fail(HttpFailure reason) {
     CompletableFuture<Void> waiting;
     synchronized (this) {
@@ -189,17 +190,19 @@ final class ConsumerAssignment {
     wake();
   }
 
-  /** Completes when there are partitions to read, or it is known that there are none now. */
+  /** Returns a future that completes when there are partitions to read, or currently none. */
   synchronized CompletableFuture<Void> settled() {
     return settled.copy();
   }
 
-  /** Completes when there may be more to read than there was at this call. */
+  /**
+   * Returns a future that completes when more data may be readable than at the time of this call.
+   */
   synchronized CompletableFuture<Void> changed() {
     return changed;
   }
 
-  /** There may be something new to read. */
+  /** Signals that new data may be readable. */
   void wake() {
     CompletableFuture<Void> waiting;
     synchronized (this) {
@@ -213,7 +216,7 @@ final class ConsumerAssignment {
     return List.copyOf(positions.keySet());
   }
 
-  /** Has those begin anew whose topic is another than the one that they were read in. */
+  /** Resets to offset 0 the partitions whose topic has been recreated. */
   private void renew() {
     positions.replaceAll((partition, next) -> {
       Uuid present = topicIds.apply(partition.topic());
@@ -222,7 +225,7 @@ final class ConsumerAssignment {
     });
   }
 
-  /** Offset to be read next in every partition that has begun. */
+  /** Returns the next offset to read in each partition whose position is known. */
   synchronized Map<TopicPartition, Long> positions() {
     renew();
     Map<TopicPartition, Long> begun = new LinkedHashMap<>(positions);
@@ -231,9 +234,9 @@ final class ConsumerAssignment {
   }
 
   /**
-   * What may be read now, and from where, in the order in which it is to be read.
+   * Returns the readable partitions and their positions, in the order in which to read them.
    *
-   * @throws HttpFailure when the group has refused the consumer
+   * @throws HttpFailure if the group has rejected the consumer
    */
   synchronized Map<TopicPartition, Long> readable() {
     if (failure != null) {
@@ -243,10 +246,11 @@ final class ConsumerAssignment {
   }
 
   /**
-   * A partition has been read.
+   * Advances the position after a read.
    *
-   * @param topicId of the topic that it was read in
-   * @return false when it was moved, or taken away, meanwhile: what was read is not the consumer's
+   * @param topicId the ID of the topic that was read
+   * @return false if the partition was repositioned or revoked in the meantime, in which case the
+   *     records must be discarded
    */
   synchronized boolean move(TopicPartition partition, Uuid topicId, long from, long to) {
     boolean isMoved =
@@ -259,7 +263,7 @@ final class ConsumerAssignment {
     return isMoved;
   }
 
-  /** The others have their turn before it. */
+  /** Moves the partition to the end of the read order. */
   synchronized void putLast(TopicPartition partition) {
     Long next = positions.remove(partition);
     if (next != null) {
@@ -277,9 +281,9 @@ final class ConsumerAssignment {
   }
 
   /**
-   * Makes sure that partitions are assigned.
+   * Checks that the partitions are assigned.
    *
-   * @throws HttpFailure 409 for one that is not
+   * @throws HttpFailure 409 if one is not
    */
   synchronized void check(Collection<TopicPartition> partitions) {
     for (TopicPartition partition : partitions) {

@@ -21,52 +21,56 @@ import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A consumer of version 2: lives in the node between the requests of its client. It has the
- * partitions that its group gives it, or those it was assigned by hand, and a position in each.
+ * A REST v2 consumer instance, which the node retains between the requests of its client. Its
+ * partitions are assigned by its group or manually, and it has a position in each.
  *
- * <p>Between two requests it holds positions and, in a group, a membership; no thread and no
+ * <p>Between requests it holds only its positions and group membership, but no thread and no
  * records.
  */
 final class ConsumerInstance implements GroupMember.Listener {
 
-  /** What of it may be used. */
+  /** The node services that an instance uses. */
   interface Surroundings {
-    /** The present id of a topic by its name, null while there is none. */
+    /** Returns the current ID of a topic, or null if the topic does not exist. */
     @Nullable Uuid topicId(String topic);
 
-    /** The partition to read, or null when there is none. */
+    /** Returns the feed of a partition, or null if the partition does not exist. */
     @Nullable Feed feed(TopicPartition partition);
 
-    /** Where partitions begin, or end. */
+    /**
+     * Returns the start offsets of the partitions if {@code first}, otherwise their end offsets.
+     */
     CompletionStage<Map<TopicPartition, Long>> edges(
         Collection<TopicPartition> partitions, boolean first);
 
-    /** A member of the instance's group, which reads what the topics are at any time. */
+    /**
+     * Creates a member of the instance's group that follows the current value of {@code topics}.
+     */
     GroupMember member(ConsumerInstance instance, Supplier<List<String>> topics);
 
-    /** Commits from outside of a group. */
+    /** Commits offsets without being a member of the group. */
     CompletionStage<Void> commit(String group, Map<TopicPartition, Committed> offsets);
 
-    /** Runs requests for records. */
+    /** Returns the executor that runs requests for records. */
     Executor executor();
   }
 
   private static final long AUTO_COMMIT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  /** Until it is asked again where partitions begin. */
+  /** The backoff before a start offset lookup is retried. */
   private static final long BEGIN_PAUSE_MS = 500;
 
-  /** How long a request for records waits whose client has not said it. */
+  /** The default timeout of a request for records. */
   private static final long TIMEOUT_MS = 1_000;
 
-  /** How long such a request waits before that until the group has given partitions. */
+  /** How long a request without a timeout first waits for the group to assign partitions. */
   private static final long JOIN_TIMEOUT_MS = 10_000;
 
   final String group;
   final String name;
   final EmbeddedFormat format;
 
-  /** Of a request for records that names none, if the client has said it. */
+  /** The client's default timeout for requests for records, if it configured one. */
   final OptionalLong timeoutMs;
 
   private final boolean autoCommit;
@@ -78,10 +82,10 @@ final class ConsumerInstance implements GroupMember.Listener {
   private @Nullable GroupMember member;
   private boolean assignedByHand;
 
-  /** Once the last request for records has been answered. */
+  /** Completes when the latest request for records has completed. */
   private CompletableFuture<Void> polled = CompletableFuture.completedFuture(null);
 
-  /** Once the last commit has ended. */
+  /** Completes when the latest commit has finished. */
   private CompletableFuture<Void> committing = CompletableFuture.completedFuture(null);
 
   private long committedNanos;
@@ -119,7 +123,7 @@ final class ConsumerInstance implements GroupMember.Listener {
     return nowNanos - usedNanos > nanos;
   }
 
-  // ---- what it reads
+  // ---- subscription and assignment
 
   synchronized List<String> subscription() {
     return subscription.get();
@@ -157,14 +161,14 @@ final class ConsumerInstance implements GroupMember.Listener {
     assignment.clear();
   }
 
-  /** Not while this is locked: members call back. Once it has left, it does no longer. */
+  /** Leaves the group. Do not hold this lock: a member calls back until it has left. */
   private static void leave(@Nullable GroupMember before) {
     if (before != null) {
-      var _ = before.leave(); // Whether the group hears of it or not: its session ends.
+      var _ = before.leave(); // If the request is lost, the session expires.
     }
   }
 
-  /** Takes partitions by hand; each begins where the group's offset is. */
+  /** Assigns partitions manually. Each starts at the group's committed offset. */
   CompletionStage<Void> assign(List<TopicPartition> partitions) {
     synchronized (this) {
       if (member != null) {
@@ -185,7 +189,7 @@ final class ConsumerInstance implements GroupMember.Listener {
 
   @Override
   public void assigned(List<TopicPartition> partitions) {
-    var _ = assignment.assign(partitions); // Tries again by itself when it fails.
+    var _ = assignment.assign(partitions); // Retries automatically on failure.
   }
 
   @Override
@@ -194,7 +198,7 @@ final class ConsumerInstance implements GroupMember.Listener {
     return autoCommit ? commit(committed(last)) : CompletableFuture.completedFuture(null);
   }
 
-  /** Begins where the group is, as anybody else would. */
+  /** Discards the positions, so that the next assignment starts at the committed offsets. */
   @Override
   public CompletionStage<?> lost() {
     assignment.await();
@@ -217,7 +221,7 @@ final class ConsumerInstance implements GroupMember.Listener {
     return surroundings.edges(partitions, first).thenAccept(this::seek);
   }
 
-  /** Commits where it is in every partition. */
+  /** Commits the current position of every partition. */
   CompletionStage<Void> commitPositions() {
     return commit(committed(assignment.positions()));
   }
@@ -228,7 +232,9 @@ final class ConsumerInstance implements GroupMember.Listener {
     return offsets;
   }
 
-  /** Commits, once what was to be committed before has been: late, it would undo this. */
+  /**
+   * Commits offsets after earlier commits have finished, so that they cannot overwrite this one.
+   */
   CompletionStage<Void> commit(Map<TopicPartition, Committed> offsets) {
     if (offsets.isEmpty()) {
       return CompletableFuture.completedFuture(null);
@@ -268,14 +274,15 @@ final class ConsumerInstance implements GroupMember.Listener {
   // ---- reading
 
   /**
-   * Reads on. Of several requests at once each is served when those before it are, if its time is
-   * not up by then.
+   * Reads the next records. Concurrent requests are served in order; one that times out while
+   * waiting for its turn returns no records.
    *
-   * @param timeoutMs how long to wait for records; if the client has not said it, a second from
-   *     when the group has given partitions
-   * @param maxBytes of keys and values; one record is returned even when it is larger
-   * @param gone completes when nobody waits for the answer any more: then nothing is read
-   * @param take makes an element of a record, given its partition
+   * @param timeoutMs how long to wait for records; if empty, one second after the group has
+   *     assigned partitions
+   * @param maxBytes the maximum size of keys and values; one record is returned even if it is
+   *     larger
+   * @param gone completes when the client disconnects, in which case nothing is consumed
+   * @param take converts a record of a partition to an element of the result
    * @return the records, once they amount to {@code fetch.min.bytes} or the timeout has expired
    */
   <T> CompletionStage<List<T>> poll(
@@ -318,7 +325,7 @@ final class ConsumerInstance implements GroupMember.Listener {
               return poll.read();
             },
             surroundings.executor())
-        // Whoever comes after one that has given up waits for those before it all the same.
+        // Even if this request gave up, the next one must still wait for the earlier ones.
         .whenComplete((_, _) -> before.thenRun(() -> answered.complete(null)));
   }
 
@@ -326,7 +333,7 @@ final class ConsumerInstance implements GroupMember.Listener {
     return new CompletableFuture<Void>().completeOnTimeout(null, delayMs, TimeUnit.MILLISECONDS);
   }
 
-  /** No request waits for it, as with Kafka's consumers. */
+  /** Auto-commits asynchronously if the interval has elapsed, as Kafka's consumer does. */
   private void commitIfDue(long nowNanos) {
     synchronized (this) {
       if (!autoCommit || !committing.isDone() || nowNanos - committedNanos <= AUTO_COMMIT_NANOS) {
@@ -334,6 +341,6 @@ final class ConsumerInstance implements GroupMember.Listener {
       }
       committedNanos = nowNanos;
     }
-    var _ = commitPositions(); // If it fails, the next one commits as much and more.
+    var _ = commitPositions(); // If it fails, the next commit covers these offsets.
   }
 }

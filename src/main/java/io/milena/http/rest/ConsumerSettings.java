@@ -55,13 +55,13 @@ record ConsumerSettings(
         switch (values.getOrDefault(OFFSET_RESET, "latest")) {
           case "earliest", "smallest" -> true;
           case "latest", "largest" -> false;
-          default -> throw invalid(OFFSET_RESET + " is earliest or latest");
+          default -> throw invalid(OFFSET_RESET + " must be earliest or latest");
         },
         switch (values.getOrDefault(AUTO_COMMIT, "true").toLowerCase(Locale.ROOT)) {
           case "true" -> true;
           case "false" -> false;
           default ->
-              throw invalid(AUTO_COMMIT + " is true or false, not " + values.get(AUTO_COMMIT));
+              throw invalid(AUTO_COMMIT + " must be true or false, not " + values.get(AUTO_COMMIT));
         },
         Math.clamp(number(values, MIN_BYTES), 1, Integer.MAX_VALUE),
         number(values, TIMEOUT) < 0

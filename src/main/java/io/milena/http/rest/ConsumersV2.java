@@ -50,9 +50,9 @@ import org.jspecify.annotations.Nullable;
 import scala.concurrent.ExecutionContextExecutor;
 
 /**
- * Version 2: consumer instances, and what version 1 had otherwise: reading from a topic subscribes
- * to it. An instance lives on the node that made it, at the URL that the client was given; one that
- * is not used for five minutes is gone.
+ * The REST v2 consumer endpoints, plus the v1 endpoint that subscribes to a topic by reading from
+ * it. An instance exists only on the node that created it, at the URL returned to the client, and
+ * is deleted after five idle minutes.
  */
 public final class ConsumersV2 {
 
@@ -87,7 +87,7 @@ public final class ConsumersV2 {
     this.executor = executor;
   }
 
-  /** What it serves. */
+  /** Returns the endpoints. */
   public List<Endpoint> endpoints() {
     return List.of(
         new Endpoint("POST", "/consumers/{group}", this::create),
@@ -107,12 +107,12 @@ public final class ConsumersV2 {
         new Endpoint("GET", INSTANCES + "/topics/{topic}", this::recordsOfTopic).consuming());
   }
 
-  /** Instances that there are. */
+  /** Returns the number of consumer instances. */
   public int size() {
     return instances.size();
   }
 
-  /** What an instance has to do with, by the rights of the client that made it. */
+  /** The node services of an instance, used with the permissions of the client that created it. */
   private final class Surroundings implements ConsumerInstance.Surroundings {
     private final KafkaApis apis;
     private final Groups groups;
@@ -165,7 +165,7 @@ public final class ConsumersV2 {
     return HttpResponse.create().withStatus(204);
   }
 
-  /** Nobody else finds a client's instances. */
+  /** The key of an instance. It includes the owner, so that other principals cannot access it. */
   private record Key(KafkaPrincipal owner, String group, String name) {
     static Key of(Exchange exchange, String name) {
       return new Key(Principals.base(exchange.client().principal()), exchange.path("group"), name);
@@ -214,7 +214,7 @@ public final class ConsumersV2 {
           409, 40902, "Consumer with specified consumer ID already exists in the group: " + name);
     }
     lookLater();
-    // Behind a balancer its address would lead to another node, which does not have the instance.
+    // Prefer the node's address: a load balancer could route to a node without the instance.
     String origin =
         node.advertised()
             .map(address -> exchange.socket().scheme() + "://" + address)
@@ -233,7 +233,7 @@ public final class ConsumersV2 {
                     + ResourcesV3.segment(name)));
   }
 
-  /** As the REST Proxy has it: too much is as much as there may be, and -1 the default. */
+  /** Caps a value, as the REST Proxy does. A negative value selects the default. */
   private static OptionalLong atMost(long most, long asked) {
     return asked < 0 ? OptionalLong.empty() : OptionalLong.of(Math.min(asked, most));
   }
@@ -242,7 +242,7 @@ public final class ConsumersV2 {
     return atMost(most, exchange.queryLong(parameter, -1, Long.MIN_VALUE, Long.MAX_VALUE));
   }
 
-  /** Looks for instances that nobody uses, for as long as there are any. */
+  /** Schedules the check for idle instances, which repeats while any instances exist. */
   private void lookLater() {
     scheduler.scheduleOnce(LOOK_INTERVAL, this::look, executor);
   }
@@ -279,7 +279,7 @@ public final class ConsumersV2 {
         });
   }
 
-  /** What a subscription names, or what there is at any time that its pattern matches. */
+  /** Returns the subscribed topics: those listed, or those that currently match the pattern. */
   private Supplier<List<String>> topics(Client client, JsonNode body) {
     if (body.hasNonNull("topic_pattern")) {
       Pattern pattern = pattern(body.path("topic_pattern").asText());
@@ -294,7 +294,7 @@ public final class ConsumersV2 {
     List<String> topics = new ArrayList<>();
     body.path("topics").forEach(topic -> topics.add(topic.asText()));
     if (topics.isEmpty()) {
-      throw new HttpFailure(422, 422, "name topics, or a topic_pattern");
+      throw new HttpFailure(422, 422, "specify topics or a topic_pattern");
     }
     topics.forEach(topic -> client.require(AclOperation.READ, ResourceType.TOPIC, topic));
     return () -> topics;
@@ -403,7 +403,7 @@ public final class ConsumersV2 {
     long offset = each.path("offset").asLong(-1);
     if (offset < 0) {
       throw new HttpFailure(
-          422, 422, "offset is " + each.path("offset") + ": it must be a number from 0 on");
+          422, 422, "offset is " + each.path("offset") + ": it must be a non-negative number");
     }
     return offset;
   }
@@ -426,7 +426,7 @@ public final class ConsumersV2 {
           }
           Map<TopicPartition, Committed> offsets = new LinkedHashMap<>();
           for (JsonNode each : body.path("offsets")) {
-            // The API names the last record that was read; Kafka the next to be read.
+            // The REST API specifies the last offset read, but Kafka commits the next one.
             offsets.put(
                 partition(exchange.client(), each),
                 new Committed(offset(each) + 1, each.path("metadata").asText("")));

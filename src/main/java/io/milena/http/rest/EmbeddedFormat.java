@@ -11,18 +11,18 @@ import java.util.Base64;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** How keys and values stand in the JSON of version 2, and of version 1 before it. */
+/** The representation of keys and values in the JSON of REST v2 and v1. */
 enum EmbeddedFormat {
   /** Base64. */
   BINARY("application/vnd.kafka.binary.v2+json", null),
-  /** As JSON, which is what is written, too. */
+  /** JSON, which is also stored as JSON. */
   JSON("application/vnd.kafka.json.v2+json", null),
-  /** In Avro's JSON encoding; written as Confluent's serializers do, like the next two. */
+  /** Avro's JSON encoding. This and the next two are stored in Confluent's wire format. */
   AVRO("application/vnd.kafka.avro.v2+json", "AVRO"),
   JSONSCHEMA("application/vnd.kafka.jsonschema.v2+json", "JSON"),
   PROTOBUF("application/vnd.kafka.protobuf.v2+json", "PROTOBUF");
 
-  /** What clients of version 1 send, too: it is the binary format. */
+  /** An additional media type that v1 clients send for the binary format. */
   private static final String FIRST_DEFAULT = "application/vnd.kafka.v1+json";
 
   private final String mediaType;
@@ -34,12 +34,12 @@ enum EmbeddedFormat {
     this.schemaType = schemaType;
   }
 
-  /** What the registry calls its schemas; null where it has none. */
+  /** Returns the registry's schema type for this format, or null if it uses no schemas. */
   @Nullable String schemaType() {
     return schemaType;
   }
 
-  /** The one for schemas of a type. */
+  /** Returns the format for a schema type. */
   static EmbeddedFormat ofSchemas(String type) {
     return Stream.of(values())
         .filter(each -> type.equals(each.schemaType))
@@ -51,12 +51,12 @@ enum EmbeddedFormat {
     return mediaType;
   }
 
-  /** What clients of version 1 call it. */
+  /** Returns the v1 media type. */
   String firstMediaType() {
     return mediaType.replace("v2", "v1");
   }
 
-  /** The format that a consumer asks for by name, {@code binary} without one. */
+  /** Returns the format with the given name, or {@code binary} if the name is empty. */
   static EmbeddedFormat named(String name) {
     return switch (name) {
       case "binary", "" -> BINARY;
@@ -68,13 +68,13 @@ enum EmbeddedFormat {
           throw new HttpFailure(
               422,
               42204,
-              "Invalid consumer configuration: format is binary, json, avro, jsonschema or"
+              "Invalid consumer configuration: format must be binary, json, avro, jsonschema or"
                   + " protobuf, not "
                   + name);
     };
   }
 
-  /** The format of a body that is being sent: nothing else tells text from Base64. */
+  /** Returns the format of a request body. Only the content type distinguishes text from Base64. */
   static EmbeddedFormat ofBody(Exchange exchange) {
     MediaType type = exchange.request().entity().getContentType().mediaType();
     String name = type.mainType() + "/" + type.subType();
@@ -89,11 +89,11 @@ enum EmbeddedFormat {
     throw new HttpFailure(
         415,
         415,
-        "Content-Type is %s: send %s, or %s with Base64, or the like for avro, jsonschema or protobuf"
+        "Content-Type is %s: send %s, or %s with Base64, or the equivalent type for avro, jsonschema or protobuf"
             .formatted(name, JSON.mediaType, BINARY.mediaType));
   }
 
-  /** A key or value as it is read; null for what the format cannot show: what is no JSON. */
+  /** Converts a stored key or value to JSON. Returns null if JSON is expected but it is invalid. */
   @Nullable JsonNode encode(byte @Nullable [] bytes) {
     if (this == BINARY && bytes != null) {
       return TextNode.valueOf(Base64.getEncoder().encodeToString(bytes));

@@ -29,8 +29,8 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * Beside version 3, which only shows consumer groups: deleting one, and moving its committed
- * offsets, as {@code milena groups delete} and {@code reset-offsets} do.
+ * Extensions to REST v3, whose consumer group endpoints are read-only: deleting a group and
+ * resetting its committed offsets, like {@code milena groups delete} and {@code reset-offsets}.
  */
 public final class GroupAdminV3 {
 
@@ -44,7 +44,7 @@ public final class GroupAdminV3 {
     this.bodies = bodies;
   }
 
-  /** What it serves. */
+  /** Returns the endpoints. */
   public List<Endpoint> endpoints() {
     return List.of(
         new Endpoint("DELETE", GROUP, this::delete),
@@ -73,7 +73,7 @@ public final class GroupAdminV3 {
                 if (members > 0) {
                   throw HttpFailure.of(
                       Errors.NON_EMPTY_GROUP,
-                      "group %s has %d members: stop them first, their positions would win"
+                      "group %s has %d members: stop them first, or their commits would overwrite the reset"
                           .formatted(group, members));
                 }
                 return groups.committed(group, null);
@@ -89,8 +89,8 @@ public final class GroupAdminV3 {
                           throw new HttpFailure(
                               404,
                               404,
-                              ("group %s has committed nothing there: say which topics or"
-                                      + " partitions, and where \"to\"")
+                              ("group %s has no matching committed offsets: specify topics or"
+                                   + " partitions, and a position in \"to\"")
                                   .formatted(group));
                         }
                         Map<TopicPartition, Committed> after = new TreeMap<>(Groups.ORDER);
@@ -104,7 +104,7 @@ public final class GroupAdminV3 {
         });
   }
 
-  /** All of what is named, else all that the group has committed for. */
+  /** Returns the requested partitions, or by default all those with committed offsets. */
   private Collection<TopicPartition> partitions(
       Client client, JsonNode body, Collection<TopicPartition> committed) {
     TreeSet<TopicPartition> chosen = new TreeSet<>(Groups.ORDER);

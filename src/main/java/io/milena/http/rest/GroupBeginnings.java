@@ -15,9 +15,9 @@ import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a consumer of a group begins: at the group's committed offsets; in partitions where it has
- * none, at one of their ends. A topic that was created anew since the consumer began to read it has
- * nothing that it would want to leave out: it begins with its first record.
+ * Determines the start offsets of a group's consumer: the committed offsets, or the log start or
+ * end for partitions without one. A topic that was recreated after the consumer started to read it
+ * contains only new records, so it is read from the beginning.
  */
 final class GroupBeginnings implements ConsumerAssignment.Beginnings {
 
@@ -27,12 +27,14 @@ final class GroupBeginnings implements ConsumerAssignment.Beginnings {
   private final PartitionOffsets offsets;
   private final Function<String, @Nullable Uuid> topicIds;
 
-  /** Id that each topic had when it was first begun with. */
+  /** The ID that each topic had when its start offsets were first looked up. */
   private final Map<String, Uuid> topics = new ConcurrentHashMap<>();
 
   /**
-   * @param fromEarliest at which end
-   * @param topicIds the present id of a topic by its name, null while there is none
+   * Creates the lookup.
+   *
+   * @param fromEarliest whether partitions without a committed offset are read from the log start
+   * @param topicIds returns the current ID of a topic, or null if the topic does not exist
    */
   GroupBeginnings(
       String group,

@@ -33,7 +33,7 @@ import org.apache.kafka.common.message.DescribeGroupsResponseData.DescribedGroup
 import org.apache.kafka.common.resource.ResourceType;
 import org.jspecify.annotations.Nullable;
 
-/** Version 3: consumer groups, their members, and how far they are behind. */
+/** The REST v3 endpoints for consumer groups, their members and their lag. */
 public final class GroupsV3 {
 
   private static final String GROUPS = ClusterV3.CLUSTER + "/consumer-groups";
@@ -45,7 +45,7 @@ public final class GroupsV3 {
     this.node = node;
   }
 
-  /** What it serves. */
+  /** Returns the endpoints. */
   public List<Endpoint> endpoints() {
     return List.of(
         new Endpoint("GET", GROUPS, this::list),
@@ -94,7 +94,7 @@ public final class GroupsV3 {
                     .toList()));
   }
 
-  /** Connect workers, say, have groups too, which read nothing. */
+  /** Returns false for groups that do not consume, such as those of Connect workers. */
   private static boolean isOfConsumers(DescribedGroup group) {
     return group.protocolType().isEmpty()
         || group.protocolType().equals(ConsumerProtocol.PROTOCOL_TYPE);
@@ -239,9 +239,9 @@ public final class GroupsV3 {
   }
 
   /**
-   * How far a group is behind in a partition.
+   * The lag of a group in one partition.
    *
-   * @param member that reads it; null when nobody does
+   * @param member the assigned member, or null if there is none
    * @param committed null if the group has no committed offset
    * @param lag null if it is {@linkplain GroupLag unknown}
    */
@@ -336,7 +336,7 @@ public final class GroupsV3 {
                 .map(each -> Answers.json(200, lag(resources, group, each)))
                 .orElseThrow(() ->
                     new HttpFailure(
-                        404, 404, "group " + group + " has committed nothing for " + wanted)));
+                        404, 404, "group " + group + " has no committed offset for " + wanted)));
   }
 
   private static ObjectNode lag(ResourcesV3 resources, String group, Lag lag) {
@@ -381,7 +381,8 @@ public final class GroupsV3 {
               lags.stream()
                   .max(Comparator.comparingDouble(GroupsV3::rank))
                   .orElseThrow(() ->
-                      new HttpFailure(404, 404, "group " + group + " has committed nothing yet"));
+                      new HttpFailure(
+                          404, 404, "group " + group + " has no committed offsets yet"));
           GroupLag total = GroupLag.ZERO;
           for (Lag each : lags) {
             total = total.plus(each.lag());

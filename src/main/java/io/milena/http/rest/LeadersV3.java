@@ -15,8 +15,8 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Beside version 3: has preferred replicas lead now, as {@code kafka-leader-election.sh} does
- * (KIP-183).
+ * An extension to REST v3 that triggers a preferred leader election, like {@code
+ * kafka-leader-election.sh} (KIP-183).
  */
 public final class LeadersV3 {
 
@@ -28,7 +28,7 @@ public final class LeadersV3 {
     this.node = node;
   }
 
-  /** What it serves. */
+  /** Returns the endpoints. */
   public List<Endpoint> endpoints() {
     return List.of(
         new Endpoint("POST", ClusterV3.CLUSTER + "/leaders:elect", this::elect),

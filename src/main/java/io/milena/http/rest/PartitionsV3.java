@@ -21,7 +21,7 @@ import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
-/** Version 3: partitions, where they begin and end, and their replicas. */
+/** The REST v3 endpoints for partitions, their start and end offsets, and their replicas. */
 public final class PartitionsV3 {
 
   private static final String PARTITIONS = ClusterV3.CLUSTER + "/topics/{topic_name}/partitions";
@@ -33,7 +33,7 @@ public final class PartitionsV3 {
     this.node = node;
   }
 
-  /** What it serves. */
+  /** Returns the endpoints. */
   public List<Endpoint> endpoints() {
     return List.of(
         new Endpoint("GET", PARTITIONS, exchange -> Answers.now(partitions(exchange))),
@@ -53,14 +53,14 @@ public final class PartitionsV3 {
             exchange -> Answers.now(replicasOfBroker(exchange))));
   }
 
-  /** One partition as the newest image has it. */
+  /** A partition in the latest metadata image. */
   private record Partition(String topic, int number, ReplicaSetImage set) {
 
     static Partition of(MetadataImage image, TopicImage topic, PartitionImage partition) {
       return new Partition(topic.name(), partition.partition(), image.replicaSetOf(partition));
     }
 
-    /** The one that a request names. */
+    /** Returns the partition in the request path. */
     static Partition of(PartitionsV3 partitions, Exchange exchange) {
       int number = exchange.pathInt("partition_id");
       return all(partitions.node.metadata().image(), exchange).stream()
@@ -69,7 +69,7 @@ public final class PartitionsV3 {
           .orElseThrow(Partition::unknown);
     }
 
-    /** Those of the topic that a request names. */
+    /** Returns all partitions of the topic in the request path. */
     static List<Partition> all(MetadataImage image, Exchange exchange) {
       String name = exchange.path("topic_name");
       exchange.client().require(AclOperation.DESCRIBE, ResourceType.TOPIC, name);
@@ -89,7 +89,7 @@ public final class PartitionsV3 {
       return "/topics/" + topic + "/partitions/" + number;
     }
 
-    /** A resource about it. */
+    /** Creates a resource that belongs to this partition. */
     ObjectNode resource(ResourcesV3 resources, String kind, String path, String name) {
       return resources
           .resource(kind, path() + path, "topic=" + topic + "/partition=" + number + name)

@@ -19,12 +19,12 @@ import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes the elements of one answer to a consumer of version 2. A record that it refuses ends the
- * answer, or is its error if it is the first.
+ * Converts the records of one response to a REST v2 consumer. A record that cannot be converted
+ * ends the response, or fails the request if it is the first record.
  */
 final class PolledRecords {
 
-  /** Decoded records may be far larger than those by which {@code max_bytes} goes. */
+  /** A separate limit, because decoded records can be far larger than {@code max_bytes}. */
   private static final int DECODED_CHARACTERS_MAX = 8 << 20;
 
   private final EmbeddedFormat format;
@@ -38,14 +38,14 @@ final class PolledRecords {
     this.client = client;
   }
 
-  /** Completes once elements can be made. */
+  /** Returns a stage that completes when records can be converted. */
   CompletionStage<Void> ready() {
     return format.schemaType() == null ? CompletableFuture.completedFuture(null) : decoder.ready();
   }
 
   ObjectNode element(TopicPartition partition, Record record) {
     if (decodedCharacters > DECODED_CHARACTERS_MAX) {
-      throw new HttpFailure(503, 503, "the answer is full: ask again");
+      throw new HttpFailure(503, 503, "the response is full: poll again");
     }
     ObjectNode element = Answers.object().put("topic", partition.topic());
     for (String part : List.of("key", "value")) {
@@ -76,13 +76,13 @@ final class PolledRecords {
         500,
         50002,
         ("the %s of the record at offset %d of %s is not %s: read it with a consumer of format"
-                + " binary, or go on behind it: POST {\"offsets\": [{\"topic\": \"%s\","
-                + " \"partition\": %d, \"offset\": %d}]} to this consumer's /positions")
+             + " binary, or skip it: POST {\"offsets\": [{\"topic\": \"%s\", \"partition\": %d,"
+             + " \"offset\": %d}]} to this consumer's /positions")
             .formatted(
                 part,
                 offset,
                 partition,
-                format.schemaType() == null ? "JSON" : "of a known schema",
+                format.schemaType() == null ? "JSON" : "encoded with a known schema",
                 partition.topic(),
                 partition.partition(),
                 offset + 1));

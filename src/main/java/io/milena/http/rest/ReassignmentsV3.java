@@ -28,8 +28,8 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Version 3: partitions that move to other nodes. Listing them is the REST Proxy's; beginning and
- * cancelling, which it does not have, are PUT and DELETE of the same resource.
+ * The REST v3 endpoints for partition reassignments. The REST Proxy only lists them; Milena adds
+ * PUT and DELETE on the same resource to start and cancel one.
  */
 public final class ReassignmentsV3 {
 
@@ -45,7 +45,9 @@ public final class ReassignmentsV3 {
     this.bodies = bodies;
   }
 
-  /** What it serves; what names no topic or partition comes first. */
+  /**
+   * Returns the endpoints. The wildcard paths must precede those that name a topic or partition.
+   */
   public List<Endpoint> endpoints() {
     return List.of(
         new Endpoint(
@@ -140,15 +142,13 @@ public final class ReassignmentsV3 {
           body.path("replicas").forEach(broker -> replicas.add(broker.asInt()));
           if (replicas.isEmpty()) {
             throw HttpFailure.badRequest(
-                "say where the partition is to be: {\"replicas\": [1, 2, 3]}, the leader first");
+                "specify the target replicas, leader first: {\"replicas\": [1, 2, 3]}");
           }
           return alter(exchange, replicas);
         });
   }
 
-  /**
-   * @param replicas null to cancel
-   */
+  /** Starts a reassignment, or cancels it if {@code replicas} is null. */
   private CompletionStage<HttpResponse> alter(Exchange exchange, @Nullable List<Integer> replicas) {
     var _ = in(exchange);
     AlterPartitionReassignmentsRequestData request =

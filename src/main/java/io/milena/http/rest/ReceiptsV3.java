@@ -10,7 +10,7 @@ import java.nio.ByteBuffer;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
-/** Writes what became of records as version 3 tells it: the fields of a receipt, or an error. */
+/** Writes produce results in the REST v3 format: the fields of a receipt or of an error. */
 final class ReceiptsV3 {
 
   private final JsonGenerator json;
@@ -25,7 +25,7 @@ final class ReceiptsV3 {
     this.topic = topic;
   }
 
-  /** The fields of a record that is in the log. */
+  /** Writes the fields for a record that was appended. */
   void receipt(SentV3 sent, Produced outcome) throws IOException {
     json.writeStringField("cluster_id", clusterId);
     json.writeStringField("topic_name", topic);
@@ -39,7 +39,7 @@ final class ReceiptsV3 {
     }
   }
 
-  /** The fields of one that is not, and why. */
+  /** Writes the error fields for a record that was not appended. */
   void error(SentV3 sent, Produced outcome) throws IOException {
     HttpFailure refused = sent.refused();
     HttpFailure failure =
@@ -64,7 +64,7 @@ final class ReceiptsV3 {
     }
   }
 
-  /** Records of a batch mostly have one. */
+  /** Formats a timestamp. The result is cached because the records of a batch usually share one. */
   private String text(long newTimestampMs) {
     if (newTimestampMs != timestampMs) {
       timestampMs = newTimestampMs;

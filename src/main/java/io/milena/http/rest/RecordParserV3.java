@@ -23,7 +23,7 @@ import org.apache.kafka.common.header.internals.RecordHeader;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a record as version 3 has it: {@code {"partition_id": ..., "headers": [...], "key":
+ * Parses a record in the REST v3 format: {@code {"partition_id": ..., "headers": [...], "key":
  * {"type": ..., "data": ...}, "value": {...}, "timestamp": ...}}.
  */
 final class RecordParserV3 {
@@ -46,7 +46,7 @@ final class RecordParserV3 {
   private static final Set<String> WITH_SCHEMA = Set.of("AVRO", "JSONSCHEMA", "PROTOBUF");
   private static final List<String> HEADER_FIELDS = List.of("name", "value");
 
-  /** Of one record. */
+  /** The maximum number of headers per record. */
   private static final int HEADERS_MAX = 10_000;
 
   private final JsonParser json;
@@ -70,16 +70,16 @@ final class RecordParserV3 {
   }
 
   /**
-   * Reads one object, with a parser that is at its beginning.
+   * Parses one record. The parser must be at the start of its object.
    *
-   * @param source what the parser parses; the record refers to it
-   * @throws IOException when it is no JSON
+   * @param source the parser's input, which the returned record references
+   * @throws IOException if the input is not valid JSON
    */
   static SentV3 record(JsonParser json, byte[] source) throws IOException {
     return new RecordParserV3(json, source, false).read();
   }
 
-  /** The same with an entry of a batch, which has an id besides. */
+  /** Parses a batch entry, which is a record with an additional ID. */
   static SentV3 entry(JsonParser json, byte[] source) throws IOException {
     return new RecordParserV3(json, source, true).read();
   }
@@ -105,7 +105,7 @@ final class RecordParserV3 {
     switch (field) {
       case "key" -> {
         Part sent = part(field, token);
-        // Partitions and compaction go by its bytes.
+        // Normalize the key, because partitioning and compaction depend on its bytes.
         key =
             sent != null && sent.bytes() != null && sent.form().type().equals(JSON)
                 ? new Part(sent.form(), JsonKey.of(sent.bytes()))
@@ -148,7 +148,7 @@ final class RecordParserV3 {
     List<Header> all = new ArrayList<>();
     while (json.nextToken() != JsonToken.END_ARRAY) {
       if (all.size() == HEADERS_MAX) {
-        throw new InputException("a record has at most " + HEADERS_MAX + " headers");
+        throw new InputException("a record can have at most " + HEADERS_MAX + " headers");
       }
       all.add(header());
     }
@@ -182,17 +182,18 @@ final class RecordParserV3 {
   }
 
   private static InputException notHeaders() {
-    return new InputException("headers are a list of {\"name\": \"NAME\", \"value\": \"BASE64\"}");
+    return new InputException(
+        "headers must be a list of {\"name\": \"NAME\", \"value\": \"BASE64\"}");
   }
 
-  /** Its type may come before or after its data. */
+  /** Parses a key or value. Its type may come before or after its data. */
   private @Nullable Part part(String what, JsonToken token) throws IOException {
     if (token == JsonToken.VALUE_NULL) {
       return null;
     }
     if (token != JsonToken.START_OBJECT) {
       throw new InputException(
-          what + " is an object such as {\"type\": \"STRING\", \"data\": \"...\"}");
+          what + " must be an object such as {\"type\": \"STRING\", \"data\": \"...\"}");
     }
     String type = null;
     DataFormat serializer = null;
@@ -208,7 +209,7 @@ final class RecordParserV3 {
       switch (field) {
         case "type" -> {
           if (of != JsonToken.VALUE_STRING) {
-            throw new InputException("the type of " + what + " is no text");
+            throw new InputException("the type of " + what + " must be a string");
           }
           type = json.getText();
         }
@@ -225,7 +226,7 @@ final class RecordParserV3 {
       }
     }
     if (!isGiven) {
-      throw new InputException(what + " has no data: for none, say \"data\": null");
+      throw new InputException(what + " has no data: for a null, specify \"data\": null");
     }
     boolean isReadable = serializer == DataFormat.SCHEMA;
     boolean hasSchema = type == null ? isReadable || !schema.isEmpty() : WITH_SCHEMA.contains(type);
@@ -261,9 +262,7 @@ final class RecordParserV3 {
     return DataFormat.named(json.getText());
   }
 
-  /**
-   * @param text that the data is, where its type came first; null to read it once more
-   */
+  /** Decodes data. {@code text} is its string value if already parsed, otherwise null. */
   private static ByteBuffer decoded(
       String what, String type, ByteBuffer data, @Nullable String text) throws IOException {
     return switch (type) {
@@ -274,7 +273,7 @@ final class RecordParserV3 {
       case "BINARY" -> ByteBuffer.wrap(base64(text == null ? text(data, "a base64 string") : text));
       default ->
           throw new InputException(
-              "%s is of type %s: say BINARY, STRING, JSON, AVRO, JSONSCHEMA or PROTOBUF"
+              "%s is of type %s: specify BINARY, STRING, JSON, AVRO, JSONSCHEMA or PROTOBUF"
                   .formatted(what, SentJson.shown(type)));
     };
   }

@@ -18,15 +18,15 @@ import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The body of a request that produces by version 2: {@code {"records": [{"key": ..., "value": ...,
- * "partition": ..., "timestamp": ...}]}}. Read in one pass; keys and values of the JSON format are
- * checked and taken as the bytes they came as, never made into objects and back.
+ * Parses the body of a REST v2 produce request in one pass: {@code {"records": [{"key": ...,
+ * "value": ..., "partition": ..., "timestamp": ...}]}}. Keys and values in the JSON format are
+ * validated and used as raw bytes, without being deserialized and serialized again.
  */
 final class RecordsBody {
 
   /**
-   * What a record takes besides its data, until it is answered: itself with two buffers and two
-   * numbers 200 bytes, its place in a batch 150, what became of it 50, the answer 200.
+   * The memory overhead per record until the response is sent: 200 bytes for the record with two
+   * buffers and two numbers, 150 for its batch entry, 50 for its result and 200 for the response.
    */
   private static final int RECORD_BYTES = 600;
 
@@ -50,11 +50,11 @@ final class RecordsBody {
   }
 
   /**
-   * The records.
+   * Parses the records.
    *
-   * @param partition for all of them; empty to go by what each says
-   * @throws HttpFailure 400 for what is no JSON, 422 for what is no list of records, 413 and 503
-   *     for too many of them
+   * @param partition the partition for all records, or empty to use each record's own
+   * @throws HttpFailure 400 for invalid JSON, 422 if the body is not a list of records, 413 or 503
+   *     if there are too many records
    */
   static SentV2 parse(Body body, EmbeddedFormat format, OptionalInt partition) {
     try {
@@ -103,7 +103,7 @@ final class RecordsBody {
 
   private void schema(SchemaFields part, String field) throws IOException {
     if (format.schemaType() == null) {
-      // Beside other formats the REST Proxy ignores them, too.
+      // The REST Proxy also ignores these fields for formats without schemas.
       json.skipChildren();
     } else {
       part.take(field.substring(field.indexOf('_') + 1), json);
@@ -174,7 +174,7 @@ final class RecordsBody {
         List.of());
   }
 
-  /** Also one that is written as text: the REST Proxy's JSON library makes a number of it. */
+  /** Parses a partition number. Accepts a numeric string too, as the REST Proxy does. */
   static @Nullable Integer partition(JsonParser json, String field) throws IOException {
     return json.currentToken() == JsonToken.VALUE_STRING && json.getText().matches("\\d{1,9}")
         ? Integer.valueOf(json.getText())
@@ -182,7 +182,7 @@ final class RecordsBody {
   }
 
   private static InputException notARecord() {
-    return new InputException("a record is an object such as {\"value\": ...}");
+    return new InputException("a record must be an object such as {\"value\": ...}");
   }
 
   private @Nullable ByteBuffer data(String what) throws IOException {
@@ -198,8 +198,8 @@ final class RecordsBody {
         return ByteBuffer.wrap(Base64.getDecoder().decode(json.getText()));
       }
     } catch (IllegalArgumentException _) {
-      // Said below.
+      // Reported below.
     }
-    throw new InputException(what + " is not Base64, which the binary format has");
+    throw new InputException(what + " is not Base64, which the binary format requires");
   }
 }

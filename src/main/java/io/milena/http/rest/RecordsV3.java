@@ -40,11 +40,11 @@ import java.util.function.BiFunction;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Version 3: producing. The body is one record, or a stream of records one behind the other; the
- * answer is a stream of receipts in the same order, each sent as soon as its record is
- * acknowledged. What comes while a batch is under way becomes the next batch. A body that says its
- * length, up to {@value #WHOLE_BYTES_MAX} bytes, is read as a whole and answered at once: that
- * costs a third, and the connection can be used again.
+ * The REST v3 produce endpoints. The request body is one record or a stream of concatenated
+ * records. The response is a stream of receipts in the same order, each sent as soon as its record
+ * is acknowledged. Records that arrive while a batch is in flight form the next batch. A body with
+ * a declared length of up to {@value #WHOLE_BYTES_MAX} bytes is buffered and gets a single
+ * response, which costs a third as much and lets the connection be reused.
  */
 public final class RecordsV3 {
 
@@ -53,15 +53,15 @@ public final class RecordsV3 {
   private static final int WHOLE_BYTES_MAX = 1024 * 1024;
   private static final int BATCH_ID_LENGTH_MAX = 80;
 
-  /** Outcome of what was none; why not, it says itself. */
+  /** The placeholder result for invalid input, which carries its own error. */
   private static final Produced NO_RECORD = Produced.refused(-1, Errors.INVALID_RECORD, "");
 
-  /** {@code error_code} of a record that is in the log. */
+  /** The {@code error_code} of a record that was appended. */
   private static final int WRITTEN = 200;
 
   private static final int MULTI_STATUS = 207;
 
-  /** Of a receipt, about. */
+  /** The approximate size of a receipt. */
   private static final int RECEIPT_BYTES = 220;
 
   private final HttpNode node;
@@ -76,7 +76,7 @@ public final class RecordsV3 {
     this.producer = producer;
   }
 
-  /** What it serves. */
+  /** Returns the endpoints. */
   public List<Endpoint> endpoints() {
     return List.of(
         new Endpoint("POST", RECORDS, this::produce).producing(),
@@ -104,7 +104,7 @@ public final class RecordsV3 {
     try {
       sent = SentV3.parseAll(body);
     } catch (IOException _) {
-      // Somewhere in it: what can be read of it is written.
+      // Part of the body is invalid JSON: produce the records that can be parsed.
       return topics
           .toWrite(exchange, name, TOPIC_NOT_FOUND)
           .thenApply(topic ->
@@ -125,7 +125,7 @@ public final class RecordsV3 {
 
   private HttpResponse streamed(Exchange exchange, TopicImage topic) {
     HttpSocket socket = exchange.socket();
-    // The answer begins while the body is still coming.
+    // The response starts while the request body is still arriving.
     socket.bodyOpen(true);
     return answer(
         receipts(exchange, topic, exchange.request().entity().getDataBytes())
@@ -140,16 +140,16 @@ public final class RecordsV3 {
         .withEntity(HttpEntities.createChunked(ContentTypes.APPLICATION_JSON, receipts));
   }
 
-  /** What a stream has for a record: as it was read, with its memory. */
+  /** A parsed record in the stream, with its size and memory use. */
   private record Read(SentV3 sent, int sizeBytes, long keptBytes) {
 
-    /** What counts in a batch: small records take more memory than their size says. */
+    /** Returns the weight for batching. Small records use more memory than their size suggests. */
     int weight() {
       return (int) Math.max(sizeBytes, keptBytes / 4);
     }
   }
 
-  /** What it has once records are written. */
+  /** The receipts of a produced batch and the memory to release. */
   private record Written(ByteString receipts, long keptBytes) {}
 
   private <M> Source<ByteString, M> receipts(
@@ -182,22 +182,24 @@ public final class RecordsV3 {
 
   private static Read read(ByteString object, StreamedBody memory) {
     SentV3 sent = SentV3.parse(object.toArrayUnsafe());
-    // Its key and value refer to the whole of it.
+    // The key and value reference the whole object's bytes.
     long keptBytes = object.size() + sent.keptBytes();
     memory.completed(object.size(), keptBytes);
     return new Read(sent, Math.max(object.size(), sent.sizeBytes()), keptBytes);
   }
 
-  /** Why what follows in a body is not taken. */
+  /** Returns the error that explains why the rest of the body was not read. */
   private static HttpFailure unreadable(Throwable failure) {
     return switch (failure) {
       case HttpFailure known -> known;
       case FramingException _ ->
           HttpFailure.badRequest(
-              "what follows here is no JSON object, not complete, or larger than "
+              "the remaining input was not read: it is not a JSON object, is incomplete, or is"
+                  + " larger than "
                   + Bodies.BODY_BYTES_MAX
-                  + " bytes: it was not read");
-      default -> HttpFailure.badRequest("the body cannot be read on: " + failure.getMessage());
+                  + " bytes");
+      default ->
+          HttpFailure.badRequest("cannot read the rest of the body: " + failure.getMessage());
     };
   }
 
@@ -217,7 +219,7 @@ public final class RecordsV3 {
                 .thenApply(outcomes -> answer.apply(encoded, outcomes)));
   }
 
-  /** Writes those that are records, and says of each what became of it. */
+  /** Produces the valid records and returns a result for every input. */
   private static CompletionStage<List<Produced>> outcomes(
       RecordProducer own, TopicImage topic, List<SentV3> sent) {
     List<NewRecord> records = new ArrayList<>(sent.size());
@@ -260,7 +262,7 @@ public final class RecordsV3 {
     return ByteString.fromArrayUnsafe(bytes.toByteArray());
   }
 
-  // ---- a batch: records with ids of the client's own
+  // ---- batches of records with client-assigned IDs
 
   private CompletionStage<HttpResponse> batch(Exchange exchange) {
     var _ = ResourcesV3.inCluster(exchange, node.clusterId());

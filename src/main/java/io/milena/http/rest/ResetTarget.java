@@ -12,24 +12,24 @@ import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.TopicPartition;
 
-/** Where the offsets of a group are to be moved: as {@code milena groups reset-offsets} has it. */
+/** The target of a group's offset reset, as in {@code milena groups reset-offsets}. */
 sealed interface ResetTarget {
 
-  /** A place, the same in every partition. */
+  /** The same position in every partition. */
   record To(StartOffset place) implements ResetTarget {}
 
-  /** So many offsets on, or back, from where the group is. */
+  /** A positive or negative shift from the committed offsets. */
   record Shift(long by) implements ResetTarget {}
 
   /**
-   * Reads {@code to} or {@code shift_by} of a body.
+   * Parses {@code to} or {@code shift_by} from a request body.
    *
-   * @param nowMs what relative times count from
+   * @param nowMs the reference time for relative times
    */
   static ResetTarget parse(JsonNode body, long nowMs) {
     if (body.has("to") == body.has("shift_by")) {
       throw HttpFailure.badRequest(
-          "say where to, {\"to\": \"earliest\"}, or how far, {\"shift_by\": -100}");
+          "specify either a position, {\"to\": \"earliest\"}, or a shift, {\"shift_by\": -100}");
     }
     return body.has("to")
         ? new To(StartOffset.parse(body.path("to").asText(), nowMs))
@@ -37,9 +37,9 @@ sealed interface ResetTarget {
   }
 
   /**
-   * The offsets; where a partition does not hold one, its nearest end.
+   * Returns the target offsets, clamped to the range of each partition.
    *
-   * @param committed by the group; a shift leaves out partitions that have none
+   * @param committed the group's committed offsets; a shift skips partitions without one
    */
   default CompletionStage<Map<TopicPartition, Long>> in(
       PartitionOffsets offsets,
@@ -67,7 +67,7 @@ sealed interface ResetTarget {
                     long least = first.getOrDefault(partition, 0L);
                     long most = Math.max(least, end.getOrDefault(partition, least));
                     long origin = before.offset();
-                    // In this order nothing overflows.
+                    // Clamp before adding, to avoid overflow.
                     found.put(partition, origin + Math.clamp(by, least - origin, most - origin));
                   });
                   return found;

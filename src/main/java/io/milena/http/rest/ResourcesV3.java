@@ -11,18 +11,18 @@ import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 
 /**
- * How version 3 shows things: each with its kind, its URL and its name, others by their URLs.
+ * Builds REST v3 resources. Each has a kind, a URL and a name, and refers to others by URL.
  *
- * @param base the URL of the cluster, as this client reaches it
+ * @param base the URL of the cluster as seen by this client
  */
 record ResourcesV3(String base, String clusterId) {
 
-  /** For one request. */
+  /** Creates the builder for one request. */
   static ResourcesV3 of(Exchange exchange, String clusterId) {
     return new ResourcesV3(exchange.origin() + "/v3/clusters/" + clusterId, clusterId);
   }
 
-  /** The request names a cluster: there is only this one. */
+  /** Creates the builder, and fails with 404 if the request names a different cluster. */
   static ResourcesV3 inCluster(Exchange exchange, String clusterId) {
     if (!exchange.path("cluster_id").equals(clusterId)) {
       throw new HttpFailure(
@@ -34,11 +34,11 @@ record ResourcesV3(String base, String clusterId) {
   }
 
   /**
-   * A resource.
+   * Creates a resource.
    *
-   * @param kind such as KafkaTopic
-   * @param path below the cluster, such as /topics/orders; empty for the cluster
-   * @param name such as topic=orders, behind the cluster's
+   * @param kind the resource kind, such as KafkaTopic
+   * @param path the path relative to the cluster, such as /topics/orders; empty for the cluster
+   * @param name the part of the resource name after the cluster's, such as topic=orders
    */
   ObjectNode resource(String kind, String path, String name) {
     ObjectNode node = Answers.object().put("kind", kind);
@@ -48,12 +48,12 @@ record ResourcesV3(String base, String clusterId) {
     return node.put("cluster_id", clusterId);
   }
 
-  /** A reference to another resource. */
+  /** Adds a reference to another resource. */
   void related(ObjectNode node, String field, String path) {
     node.putObject(field).put("related", url(path));
   }
 
-  /** A list of resources. */
+  /** Returns a response with a list of resources. */
   HttpResponse list(String kind, String path, Collection<ObjectNode> data) {
     ObjectNode node = Answers.object().put("kind", kind);
     node.putObject("metadata").put("self", url(path)).putNull("next");

@@ -10,7 +10,7 @@ import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What a request of the REST Proxy says of the schema of its keys, or of its values. */
+/** The fields of a REST Proxy request that select the key schema or the value schema. */
 final class SchemaFields {
 
   private final boolean isKey;
@@ -25,10 +25,10 @@ final class SchemaFields {
   }
 
   /**
-   * Takes the value that a parser is at.
+   * Stores the parser's current value.
    *
-   * @param field as version 3 calls it
-   * @throws InputException for another field, or a wrong value
+   * @param field the field's name in REST v3
+   * @throws InputException if the field is unknown or the value is invalid
    */
   void take(String field, JsonParser json) throws IOException {
     switch (field) {
@@ -45,7 +45,7 @@ final class SchemaFields {
     return switch (json.currentToken()) {
       case VALUE_NULL -> null;
       case VALUE_STRING -> json.getText();
-      default -> throw new InputException(field + " is no text");
+      default -> throw new InputException(field + " must be a string");
     };
   }
 
@@ -62,7 +62,7 @@ final class SchemaFields {
       return name == null ? null : SubjectStrategy.valueOf(name);
     } catch (IllegalArgumentException _) {
       throw new InputException(
-          "subject_name_strategy is one of " + List.of(SubjectStrategy.values()));
+          "subject_name_strategy must be one of " + List.of(SubjectStrategy.values()));
     }
   }
 
@@ -71,10 +71,10 @@ final class SchemaFields {
   }
 
   /**
-   * The schema that is meant: an id counts before a text, that before a version, and without any it
-   * is the latest.
+   * Returns the selected schema. An ID takes precedence over schema text, and text over a version.
+   * The default is the latest version.
    *
-   * @param type as the registry calls it; null where the request has not said it
+   * @param type the registry's schema type, or null if the request specifies none
    */
   SchemaChoice choice(@Nullable String type) {
     SchemaContent content = null;

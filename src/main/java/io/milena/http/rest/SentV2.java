@@ -14,16 +14,17 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The records of a request of version 2.
+ * The records of a REST v2 produce request.
  *
- * @param keys and {@code values}: by which schema their JSON is to be written; null for none
+ * @param keys the schema with which to serialize keys, or null
+ * @param values the schema with which to serialize values, or null
  */
 record SentV2(List<NewRecord> records, @Nullable SchemaChoice keys, @Nullable SchemaChoice values) {
 
-  /** As they go to the log, with the ids of their schemas. */
+  /** The serialized records and the IDs of their schemas. */
   record Encoded(List<NewRecord> records, @Nullable Integer keyId, @Nullable Integer valueId) {}
 
-  /** All of them, or none: it fails for the first that does not go with its schema. */
+  /** Serializes all records, or fails on the first one that does not match its schema. */
   CompletionStage<Encoded> encode(RecordEncoder encoder, Client client, String topic) {
     return keys == null && values == null
         ? CompletableFuture.completedFuture(new Encoded(records, null, null))

@@ -19,12 +19,12 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a client of version 3 sent as a record, or why it is none.
+ * A record sent by a REST v3 client, or the reason why it is invalid.
  *
- * @param id of an entry of a batch; empty when it has none
- * @param record null when it is refused
- * @param key what the client said it was, null without a key
- * @param refused null when it is a record
+ * @param id the ID of a batch entry, or empty
+ * @param record null if the record was rejected
+ * @param key the declared format of the key, or null if there is no key
+ * @param refused the error, or null if the record is valid
  */
 record SentV3(
     String id,
@@ -34,21 +34,22 @@ record SentV3(
     @Nullable HttpFailure refused) {
 
   /**
-   * What a record takes besides its data, until it is answered: itself with buffers, numbers and
-   * names 400 bytes, its place in a batch 150, what became of it 50, the answer 400.
+   * The memory overhead per record until the response is sent: 400 bytes for the record with its
+   * buffers, numbers and names, 150 for its batch entry, 50 for its result and 400 for the
+   * response.
    */
   private static final int RECORD_BYTES = 1000;
 
   private static final int HEADER_BYTES = 150;
 
-  /** Of one that is refused: the error. */
+  /** The size assumed for the error of a rejected record. */
   private static final int REFUSED_BYTES = 500;
 
   /**
-   * How a key or value is written.
+   * The format of a key or value.
    *
-   * @param choice by which schema; null for none
-   * @param schema what that has come to, once the record is encoded
+   * @param choice the requested schema, or null
+   * @param schema the resolved schema, once the record is encoded
    * @param isReadable whether Avro data is readable JSON instead of Avro's JSON encoding
    */
   record Form(
@@ -57,7 +58,7 @@ record SentV3(
       @Nullable SchemaVersion schema,
       boolean isReadable) {}
 
-  /** The same records, those that ask for schemas written by them, or refused. */
+  /** Serializes the records that specify schemas. A record that fails is marked as rejected. */
   static CompletionStage<List<SentV3>> encode(
       List<SentV3> all, RecordEncoder encoder, Client client, String topic) {
     List<SchemaChoice> choices = new ArrayList<>();
@@ -116,7 +117,7 @@ record SentV3(
     return record == null ? REFUSED_BYTES : record.sizeBytes();
   }
 
-  /** What it takes in memory until it is answered, about. */
+  /** Returns the approximate memory used until the response is sent. */
   long keptBytes() {
     int headers = record == null ? 0 : record.headers().size();
     return (long) RECORD_BYTES + sizeBytes() + (long) HEADER_BYTES * headers;
@@ -127,11 +128,11 @@ record SentV3(
     all.add(next);
   }
 
-  /** Reads the one object that the bytes are. */
+  /** Parses a single JSON object. */
   static SentV3 parse(byte[] object) {
     try (JsonParser json = SentJson.parser(object)) {
       if (json.nextToken() != JsonToken.START_OBJECT) {
-        return refused(HttpFailure.badRequest("a record is a JSON object"));
+        return refused(HttpFailure.badRequest("a record must be a JSON object"));
       }
       return RecordParserV3.record(json, object);
     } catch (IOException wrong) {
@@ -140,10 +141,10 @@ record SentV3(
   }
 
   /**
-   * Reads objects that follow each other, or a list of them.
+   * Parses concatenated objects or an array of objects.
    *
-   * @throws IOException when the whole is no JSON
-   * @throws HttpFailure when there are too many
+   * @throws IOException if the body is not valid JSON
+   * @throws HttpFailure if there are too many records
    */
   static List<SentV3> parseAll(Body body) throws IOException {
     List<SentV3> all = new ArrayList<>();
@@ -152,7 +153,7 @@ record SentV3(
         switch (token) {
           case START_OBJECT -> add(all, RecordParserV3.record(json, body.bytes()), body);
           case START_ARRAY, END_ARRAY -> {}
-          default -> throw new IOException("a record is a JSON object");
+          default -> throw new IOException("a record must be a JSON object");
         }
       }
     }
@@ -160,9 +161,9 @@ record SentV3(
   }
 
   /**
-   * Reads {@code {"entries": [...]}}, each a record with an id.
+   * Parses {@code {"entries": [...]}}, where each entry is a record with an ID.
    *
-   * @throws HttpFailure when the whole is something else
+   * @throws HttpFailure if the body has a different structure
    */
   static List<SentV3> parseBatch(Body body) {
     List<SentV3> entries = new ArrayList<>();
@@ -179,7 +180,7 @@ record SentV3(
         }
         while (json.nextToken() != JsonToken.END_ARRAY) {
           if (json.currentToken() != JsonToken.START_OBJECT) {
-            throw HttpFailure.badRequest("an entry is a JSON object");
+            throw HttpFailure.badRequest("an entry must be a JSON object");
           }
           add(entries, RecordParserV3.entry(json, body.bytes()), body);
         }

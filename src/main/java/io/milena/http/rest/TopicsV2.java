@@ -36,7 +36,7 @@ import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
-/** Version 2: topics, partitions, brokers, and producing. */
+/** The REST v2 endpoints for topics, partitions, brokers and producing. */
 public final class TopicsV2 {
 
   static final ContentType TYPE = ContentTypes.parse("application/vnd.kafka.v2+json");
@@ -46,7 +46,7 @@ public final class TopicsV2 {
   private static final int NOT_RETRIABLE = 1;
   private static final int RETRIABLE = 2;
 
-  /** What is said of a record, about. */
+  /** The approximate size of one record's result in the response. */
   private static final int OUTCOME_BYTES = 70;
 
   private final HttpNode node;
@@ -61,7 +61,7 @@ public final class TopicsV2 {
     this.producer = producer;
   }
 
-  /** What it serves. */
+  /** Returns the endpoints. */
   public List<Endpoint> endpoints() {
     return List.of(
         new Endpoint("GET", "/topics", exchange -> Answers.now(list(exchange))),

@@ -1,4 +1,4 @@
-/** The APIs of Confluent's REST Proxy: version 2 and version 3. */
+/** The v2 and v3 APIs of Confluent's REST Proxy. */
 @NullMarked
 package io.milena.http.rest;
 

@@ -15,46 +15,46 @@ import org.apache.kafka.common.header.Header;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Shows keys and values by the schemas that they name. It only reads: {@code _schemas} is not
- * created. Any thread.
+ * Decodes keys and values to JSON using the schemas that they reference. It only reads the registry
+ * and never creates {@code _schemas}. This class is thread-safe.
  */
 public final class RecordDecoder {
 
   private final Supplier<SchemaStore> store;
 
   /**
-   * A key or value that was understood.
+   * A decoded key or value.
    *
-   * @param id of its schema
+   * @param id the schema ID
    * @param type AVRO, PROTOBUF or JSON
-   * @param json one valid value on one line, whose integers have all their digits
+   * @param json one valid JSON value on one line, with integers at full precision
    */
   public record Decoded(int id, String type, String json) {}
 
-  /**
-   * @param store asked for at the first need
-   */
+  /** Creates a decoder that obtains the store on first use. */
   public RecordDecoder(Supplier<SchemaStore> store) {
     this.store = store;
   }
 
   /**
-   * Completes once this node knows the schemas that are registered now; it learns of later ones by
-   * itself. It never fails: where they cannot be read within seconds, records stay as they are.
+   * Returns a stage that completes when this node has loaded the currently registered schemas;
+   * later ones are loaded automatically. The stage never fails: if the schemas cannot be read
+   * within seconds, records are left undecoded.
    */
   public CompletionStage<Void> ready() {
     return store.get().current().handleAsync((_, _) -> null);
   }
 
   /**
-   * Decodes from memory, in time and space bounded by the size of the bytes and of their schema.
+   * Decodes a key or value without I/O, in time and space bounded by the size of the data and its
+   * schema.
    *
-   * @param bytes from position to limit, which stay as they are
-   * @param headers of the record, which may name the schema
-   * @param isReadable whether the JSON is {@linkplain Codec#readable for people} or for the REST
-   *     Proxy APIs
-   * @return empty for what names no schema, or one that is unknown or hidden from the client, or
-   *     cannot be read by it
+   * @param bytes the data from position to limit, which are not modified
+   * @param headers the record's headers, which may identify the schema
+   * @param isReadable whether to produce {@linkplain Codec#readable readable} JSON instead of the
+   *     REST Proxy's encoding
+   * @return empty if the data references no schema, the schema is unknown or not visible to the
+   *     client, or the data does not match it
    */
   public Optional<Decoded> decode(
       Client client,

@@ -27,16 +27,19 @@ import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** Writes the JSON of keys and values by their schemas, on the registry's threads. Any thread. */
+/**
+ * Serializes JSON keys and values with their schemas, on the registry's threads. This class is
+ * thread-safe.
+ */
 public final class RecordEncoder {
 
-  /** The REST Proxy's code for JSON that does not go with its schema. */
+  /** The REST Proxy's error code for JSON that does not match its schema. */
   private static final int NOT_CONVERTED = 42203;
 
-  /** And for a schema that is none. */
+  /** The REST Proxy's error code for an invalid schema. */
   private static final int INVALID_SCHEMA = 42205;
 
-  /** By how much the records of one request may grow: defaults make much of {@code {}}. */
+  /** The maximum growth of one request's records. Default values can expand {@code {}} greatly. */
   private static final int GROWTH_BYTES_MAX = 4 << 20;
 
   private static final long NANOS_MAX = TimeUnit.SECONDS.toNanos(10);
@@ -48,9 +51,9 @@ public final class RecordEncoder {
   }
 
   /**
-   * Finds or registers schemas, one after the other, then has records written by them.
+   * Looks up or registers the schemas sequentially, then runs {@code work} to serialize records.
    *
-   * @param choices all that the work is going to use
+   * @param choices all schemas that {@code work} will use
    */
   public <T> CompletionStage<T> with(
       Client client, String topic, Collection<SchemaChoice> choices, Function<Session, T> work) {
@@ -87,7 +90,7 @@ public final class RecordEncoder {
     };
   }
 
-  /** The schemas of one request, and its budget. Its methods throw an {@link HttpFailure}. */
+  /** The schemas and resource budget of one request. Its methods throw {@link HttpFailure}. */
   public static final class Session {
     private final SchemaStore store;
     private final Clock clock;
@@ -101,7 +104,7 @@ public final class RecordEncoder {
       this.clock = clock;
     }
 
-    /** What a choice has come to. */
+    /** Returns the schema version that a choice resolved to. */
     public SchemaVersion version(SchemaChoice choice) {
       SchemaVersion version = found.get(choice);
       if (version == null) {
@@ -110,7 +113,7 @@ public final class RecordEncoder {
       return version;
     }
 
-    /** A record in the wire format; a part without a choice, or that is null, stays as it is. */
+    /** Serializes a record. A key or value that is null or has no schema is left unchanged. */
     public NewRecord encode(
         NewRecord json, @Nullable SchemaChoice key, @Nullable SchemaChoice value) {
       return encode(json, key, false, value, false);
@@ -140,7 +143,8 @@ public final class RecordEncoder {
         throw new HttpFailure(
             413,
             413,
-            "these records take too much memory or time by their schema: send fewer at once");
+            "serializing these records with their schema takes too much memory or time: send fewer"
+                + " per request");
       }
       SchemaVersion schema = version(choice);
       long beginNanos = clock.monotonicNanos();
@@ -153,7 +157,7 @@ public final class RecordEncoder {
         throw new HttpFailure(
             422,
             NOT_CONVERTED,
-            "the %s does not go with schema %d: %s"
+            "the %s does not match schema %d: %s"
                 .formatted(choice.isKey() ? "key" : "value", schema.id(), wrong.getMessage()));
       } finally {
         spentNanos += clock.monotonicNanos() - beginNanos;

@@ -68,7 +68,7 @@ public final class SchemaEndpoints {
                 "GET",
                 "/v1/metadata/deployment",
                 _ -> SchemaJson.json(Map.of("attributes", List.of()))),
-            // New serializers ask before anything else; there are none.
+            // Recent serializers query associations first; there are never any.
             new Endpoint(
                 "GET", "/associations/subjects/{subject}", _ -> SchemaJson.json(List.of())),
             new Endpoint(
@@ -86,7 +86,7 @@ public final class SchemaEndpoints {
         .toList();
   }
 
-  /** The endpoint, with the registry's refusals as answers. */
+  /** Wraps an endpoint so that registry exceptions become error responses. */
   private static Endpoint refusing(Endpoint endpoint) {
     return new Endpoint(
         endpoint.method(),
@@ -154,7 +154,7 @@ public final class SchemaEndpoints {
       if (page.stream().mapToLong(each -> each.content().length()).sum() > LISTED_CHARACTERS_MAX) {
         throw new RegistryException(
             RegistryException.TOO_LARGE,
-            "these schemas are too large for one answer: ask for fewer, by limit and offset");
+            "these schemas are too large for one response: request fewer with limit and offset");
       }
       return page.stream()
           .map(each ->
@@ -165,7 +165,7 @@ public final class SchemaEndpoints {
     });
   }
 
-  /** Those that the client asks for, by the subject that they stand for. */
+  /** Returns the requested aliases, grouped by their target subject. */
   private static Map<String, List<String>> aliases(Exchange exchange, Registry registry) {
     return !SchemaRequest.flag(exchange, "aliases")
         ? Map.of()
@@ -187,7 +187,7 @@ public final class SchemaEndpoints {
 
   // ---- schemas by id and GUID
 
-  /** What is said of a schema that was found in the context of a subject, which may be empty. */
+  /** Builds the response for a schema that was found in the context of a subject (may be empty). */
   private interface OfSchema {
     HttpResponse answer(Registry registry, String subject, Registry.Known schema);
   }
@@ -319,7 +319,7 @@ public final class SchemaEndpoints {
             Comparator.comparing(SchemaVersion::subject).thenComparingInt(SchemaVersion::version));
   }
 
-  /** Those without subjects are told only to who may describe the cluster. */
+  /** Lists contexts. Contexts without subjects require the Describe permission on the cluster. */
   private CompletionStage<HttpResponse> contexts(Exchange exchange) {
     String prefix = exchange.query("contextPrefix").orElse("");
     return read(registry -> {

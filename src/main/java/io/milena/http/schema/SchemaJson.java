@@ -17,8 +17,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CompletionStage;
 
 /**
- * What clients are told of schemas. Those of before 7.7 fail on a field that they do not know: what
- * is newer is told only to clients that say they don't mind.
+ * Builds the JSON for schemas. Clients before version 7.7 fail on unknown fields, so newer fields
+ * are sent only to clients that declare that they accept them.
  */
 final class SchemaJson {
 
@@ -43,13 +43,13 @@ final class SchemaJson {
     return isNewClient;
   }
 
-  /** A version of a subject. */
+  /** Returns the JSON for a version of a subject. */
   ObjectNode version(SchemaVersion version) {
     return version(version, version.content().text());
   }
 
   /**
-   * @param text of the schema, as the client wants it written
+   * Returns the JSON for a version, with the schema text in the format that the client requested.
    */
   ObjectNode version(SchemaVersion version, String text) {
     ObjectNode json =
@@ -67,7 +67,7 @@ final class SchemaJson {
     return json;
   }
 
-  /** What has been registered: its id is all that older clients know. */
+  /** Returns the JSON for a registration. Older clients receive only the ID. */
   ObjectNode registered(SchemaVersion version, String text) {
     ObjectNode json = Answers.object().put("id", version.id());
     if (isNewClient) {
@@ -78,9 +78,9 @@ final class SchemaJson {
   }
 
   /**
-   * A schema by its id.
+   * Returns the JSON for a schema that was looked up by ID.
    *
-   * @param text as the client wants it written
+   * @param text the schema in the format that the client requested
    */
   ObjectNode schema(SchemaContent content, String text) {
     ObjectNode json = Answers.object();
@@ -117,18 +117,18 @@ final class SchemaJson {
     json.put("schema", text);
   }
 
-  /** Answers at once. */
+  /** Returns a completed stage with a JSON response. */
   static CompletionStage<HttpResponse> json(Object value) {
     return Answers.now(response(value));
   }
 
-  /** An answer of JSON, or of what becomes JSON. */
+  /** Returns a response with a JSON node, or with a value converted to JSON. */
   static HttpResponse response(Object value) {
     JsonNode body = value instanceof JsonNode json ? json : Answers.JSON.valueToTree(value);
     return Answers.json(200, TYPE, body);
   }
 
-  /** A schema as it is. */
+  /** Returns a response with the raw schema text. */
   static HttpResponse text(String schema) {
     return HttpResponse.create()
         .withEntity(HttpEntities.create(TYPE, schema.getBytes(StandardCharsets.UTF_8)));

@@ -19,7 +19,7 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.protocol.Errors;
 
-/** What requests to the registry have in common: contexts, rights and parameters. */
+/** Shared handling of schema registry requests: contexts, permissions and query parameters. */
 public final class SchemaRequest {
 
   private static final String CONTEXTS = "contexts";
@@ -29,14 +29,14 @@ public final class SchemaRequest {
 
   private SchemaRequest() {}
 
-  /** {@code /contexts/.eu/subjects} is {@code /subjects} of a context. */
+  /** Strips a context prefix: {@code /contexts/.eu/subjects} becomes {@code /subjects}. */
   public static List<String> withoutContext(List<String> path) {
     return path.size() > 2 && path.getFirst().equals(CONTEXTS) && IN_CONTEXTS.contains(path.get(2))
         ? path.subList(2, path.size())
         : path;
   }
 
-  /** The context of a request: the default one unless its path names another. */
+  /** Returns the context in the request path, or the default context. */
   static String context(Exchange exchange) {
     Iterator<String> path = exchange.request().getUri().pathSegments().iterator();
     if (!path.next().equals(CONTEXTS) || !path.hasNext()) {
@@ -46,7 +46,7 @@ public final class SchemaRequest {
     return context.startsWith(".") ? context : "." + context;
   }
 
-  /** The subject in the path, if the client has a right; without one all subjects are meant. */
+  /** Authorizes and returns the subject in the path. A path without one refers to all subjects. */
   static String subject(Exchange exchange, Registry registry, AclOperation operation) {
     if (!exchange.hasPath("subject")) {
       if (operation != AclOperation.DESCRIBE) {
@@ -59,7 +59,7 @@ public final class SchemaRequest {
     return subject;
   }
 
-  /** Python says {@code True}. */
+  /** Parses a flag case-insensitively, because Python clients send {@code True}. */
   static boolean flag(Exchange exchange, String name) {
     return exchange.query(name).filter("true"::equalsIgnoreCase).isPresent();
   }
@@ -68,7 +68,7 @@ public final class SchemaRequest {
     return flag(exchange, "deleted") || flag(exchange, "deletedOnly");
   }
 
-  /** The part of a list that the client asks for. */
+  /** Returns the page of a list that {@code offset} and {@code limit} select. */
   static <T> List<T> page(Exchange exchange, Stream<T> all) {
     return page(exchange, all, Integer.MAX_VALUE);
   }
@@ -81,8 +81,8 @@ public final class SchemaRequest {
   }
 
   /**
-   * Which subjects a list has. As a prefix, {@code :*:} is every context, and {@code :.:} the
-   * default one.
+   * Returns the filter for subjects in a listing. The prefix {@code :*:} matches every context, and
+   * {@code :.:} the default context.
    */
   static Predicate<String> listed(Exchange exchange, Registry registry) {
     String given = exchange.query("subjectPrefix").orElse("");
@@ -97,7 +97,7 @@ public final class SchemaRequest {
             && new SubjectRights(exchange.client(), registry).isVisible(subject);
   }
 
-  /** The schema as the client wants it written. */
+  /** Returns the schema text in the requested format. */
   static String formatted(Exchange exchange, Registry registry, SchemaContent content) {
     return exchange
         .query("format")
@@ -106,15 +106,15 @@ public final class SchemaRequest {
         .orElse(content.text());
   }
 
-  /** Asks from memory, unless another format has the schema parsed. */
+  /** Runs a query from memory, or on a worker thread if the requested format requires parsing. */
   static <T> CompletionStage<T> ask(
       SchemaStore store, Exchange exchange, Function<Registry, T> question) {
     return exchange.query("format").isPresent() ? store.work(question) : store.read(question);
   }
 
   /**
-   * Asks about a subject; where the default context lacks what is asked for, the same name is tried
-   * in the others.
+   * Runs a query for a subject. If nothing is found in the default context, it tries the same
+   * subject name in the other contexts.
    */
   static <T> CompletionStage<T> inAnyContext(
       SchemaStore store, String subject, Function<String, CompletionStage<T>> ask) {

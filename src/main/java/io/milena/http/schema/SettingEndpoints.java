@@ -19,7 +19,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.kafka.common.acl.AclOperation;
 
-/** Settings and modes, of single subjects and of all. */
+/** The config and mode endpoints, both global and per subject. */
 final class SettingEndpoints {
 
   private final Supplier<SchemaStore> store;
@@ -120,7 +120,7 @@ final class SettingEndpoints {
         .thenCompose(body -> {
           String mode = body.path("mode").asText();
           if (Mode.IMPORT.name().equalsIgnoreCase(mode)) {
-            // Who chooses ids can use up those of all subjects.
+            // A client that chooses IDs could exhaust the IDs of all subjects.
             exchange.client().requireOnCluster(AclOperation.ALTER_CONFIGS);
           }
           return store

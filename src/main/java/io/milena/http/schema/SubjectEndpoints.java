@@ -25,7 +25,7 @@ import java.util.function.Supplier;
 import org.apache.kafka.common.acl.AclOperation;
 import org.jspecify.annotations.Nullable;
 
-/** The paths that are about one subject, which may be named by an alias. */
+/** The endpoints for a single subject, which may be specified by an alias. */
 final class SubjectEndpoints {
 
   private static final String SUBJECT = "/subjects/{subject}";
@@ -200,7 +200,9 @@ final class SubjectEndpoints {
                 }));
   }
 
-  /** The newest version whose metadata has every {@code key} with the {@code value} beside it. */
+  /**
+   * Returns the latest version whose metadata contains every {@code key} and {@code value} pair.
+   */
   private CompletionStage<HttpResponse> withMetadata(Exchange exchange, String subject) {
     List<String> keys = exchange.queryAll("key");
     List<String> values = exchange.queryAll("value");
@@ -261,7 +263,7 @@ final class SubjectEndpoints {
   private CompletionStage<HttpResponse> deleteVersion(Exchange exchange, String subject) {
     String version = exchange.path("version");
     boolean forGood = SchemaRequest.flag(exchange, "permanent");
-    // By its number: a change may be decided twice, and then another would be the latest.
+    // Resolve the number first: if the change is retried, "latest" could be a different version.
     SchemaStore schemas = store.get();
     return schemas
         .current()

@@ -1,6 +1,6 @@
 /**
- * Confluent's Schema Registry API, and keys and values by their schemas for the other paths of the
- * HTTP port. The registry itself is in the packages schema and wire.schema.
+ * Confluent's Schema Registry API, and schema-based encoding and decoding of records for the other
+ * HTTP endpoints. The registry itself is in the packages schema and wire.schema.
  */
 @NullMarked
 package io.milena.http.schema;

@@ -6,10 +6,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The part of a representation that a Range header asks for (RFC 9110, section 14).
+ * The byte range requested by a Range header (RFC 9110, section 14).
  *
- * @param first byte, from 0
- * @param last byte, inclusive
+ * @param first the zero-based position of the first byte
+ * @param last the position of the last byte, inclusive
  */
 record ByteRange(long first, long last) {
 
@@ -17,11 +17,12 @@ record ByteRange(long first, long last) {
   private static final String UNIT = "bytes=";
 
   /**
-   * Reads the header.
+   * Parses a Range header.
    *
-   * @param sizeBytes of the whole representation
-   * @return empty to send all of it: another unit, or several ranges, which may be ignored
-   * @throws HttpFailure 416 for a range that begins behind the end, 400 for what is none
+   * @param sizeBytes the size of the whole representation
+   * @return empty if the whole representation should be sent, because the header has another unit
+   *     or several ranges, which a server may ignore
+   * @throws HttpFailure 416 if the range starts beyond the end, 400 if it is malformed
    */
   static Optional<ByteRange> parse(String header, long sizeBytes) {
     if (!header.startsWith(UNIT)) {
@@ -44,14 +45,15 @@ record ByteRange(long first, long last) {
     long first = Long.parseLong(range.group(1));
     long last = range.group(2).isEmpty() ? sizeBytes - 1 : Long.parseLong(range.group(2));
     if (!range.group(2).isEmpty() && last < first) {
-      throw HttpFailure.badRequest("Range is '" + header + "': its end is before its beginning");
+      throw HttpFailure.badRequest("Range is '" + header + "': its end is before its start");
     }
     return Optional.of(satisfiable(new ByteRange(first, Math.min(last, sizeBytes - 1)), sizeBytes));
   }
 
   private static ByteRange satisfiable(ByteRange range, long sizeBytes) {
     if (range.first() > range.last()) {
-      throw new HttpFailure(416, 416, "the range begins behind the end, at byte " + sizeBytes);
+      throw new HttpFailure(
+          416, 416, "the range starts beyond the end, which is at byte " + sizeBytes);
     }
     return range;
   }

@@ -23,12 +23,13 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Bytes of segment files as an answer: conditional requests, ranges, HEAD (RFC 9110). The bytes
- * themselves never come into the heap.
+ * A response that consists of segment file regions. It supports conditional requests, ranges and
+ * HEAD (RFC 9110), and never copies the data to the heap.
  *
- * @param regions one after the other
- * @param tag differs whenever the bytes differ
- * @param modified differs whenever the bytes differ, too; null where there is no such date
+ * @param regions the regions, in order
+ * @param tag the entity tag, which changes whenever the data changes
+ * @param modified the modification time, which also changes whenever the data changes; null if
+ *     there is no such time
  */
 record FileAnswer(List<FileRegion> regions, String tag, @Nullable DateTime modified) {
 
@@ -42,7 +43,7 @@ record FileAnswer(List<FileRegion> regions, String tag, @Nullable DateTime modif
           412,
           412,
           "the bytes have changed: their ETag is %s%s"
-              .formatted(etag, date.isEmpty() ? "" : ", of " + date));
+              .formatted(etag, date.isEmpty() ? "" : ", last modified " + date));
     }
     HttpResponse response =
         HttpResponse.create()
@@ -56,7 +57,7 @@ record FileAnswer(List<FileRegion> regions, String tag, @Nullable DateTime modif
     }
     long size = regions.stream().mapToLong(FileRegion::sizeInBytes).sum();
     if (size == 0) {
-      // Nothing has no ranges.
+      // An empty body has no ranges.
       return response.withEntity(HttpEntities.create(TYPE, new byte[0]));
     }
     Optional<ByteRange> range;
@@ -90,7 +91,9 @@ record FileAnswer(List<FileRegion> regions, String tag, @Nullable DateTime modif
                 TYPE, part.length(), body(exchange, slices(part.first(), part.length()))));
   }
 
-  /** An ETag says more than a date, which counts only where there is none (section 13.2.2). */
+  /**
+   * Returns whether a precondition fails. An ETag takes precedence over a date (section 13.2.2).
+   */
   private boolean isRefused(Exchange exchange, String etag) {
     DateTime date = modified;
     return exchange
@@ -106,8 +109,8 @@ record FileAnswer(List<FileRegion> regions, String tag, @Nullable DateTime modif
   }
 
   /**
-   * Only the very date that was told counts as known: a copy from before the segment was complete
-   * is dated by its client, and may be later than the last change of the file.
+   * Returns whether the client's copy is current. A date must match exactly, because a client dates
+   * its copy of an incomplete segment itself, possibly later than the file's last change.
    */
   private boolean isKnown(Exchange exchange, String etag) {
     DateTime date = modified;
@@ -131,7 +134,7 @@ record FileAnswer(List<FileRegion> regions, String tag, @Nullable DateTime modif
             .anyMatch(etag::equals);
   }
 
-  /** A region is promised to the connection only when its turn has come. */
+  /** Returns the body, which registers each region with the connection only when it is pulled. */
   private static Source<ByteString, Object> body(Exchange exchange, List<FileRegion> regions) {
     Source<FileRegion, NotUsed> source = Source.from(regions);
     return source.map(exchange.socket().files()::promise).mapMaterializedValue(unused -> unused);

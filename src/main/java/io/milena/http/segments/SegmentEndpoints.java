@@ -21,9 +21,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A partition's log as files, for whoever copies it as a whole: the list of its segments, each
- * segment, and the batches of an offset range, in the format that they have on disk and on the
- * Kafka protocol. Up to the high watermark and never past it.
+ * Serves a partition's log as files for bulk copying: the list of segments, each segment, and the
+ * batches of an offset range, in the format used on disk and in the Kafka protocol. Data beyond the
+ * high watermark is never served.
  */
 public final class SegmentEndpoints {
 
@@ -40,7 +40,7 @@ public final class SegmentEndpoints {
     this.clock = clock;
   }
 
-  /** What it serves. */
+  /** Returns the endpoints. */
   public List<Endpoint> endpoints() {
     return List.of(
         new Endpoint("GET", LOG + "/segments", served(SegmentEndpoints::list)),
@@ -104,14 +104,13 @@ public final class SegmentEndpoints {
                     404,
                     "there is no segment "
                         + name
-                        + ": retention may have removed it; "
-                        + "the list of segments has those that there are"));
+                        + ": retention may have removed it; see the list of segments"));
     return new FileAnswer(List.of(file.bytes()), file.tag(), modified(file)).to(exchange);
   }
 
   /**
-   * HTTP has only whole seconds: a date is told when its second is over, as the bytes can change no
-   * more with the same one then.
+   * Returns the modification time, or null if it is too recent. HTTP dates have a resolution of one
+   * second, so a date identifies the data only after that second has passed.
    */
   private @Nullable DateTime modified(SegmentFile file) {
     long nowMs = clock.wallClockMs();

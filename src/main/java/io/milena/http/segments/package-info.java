@@ -1,4 +1,4 @@
-/** Segment files and record batches by HTTP, from the page cache to the socket. */
+/** Serves segment files and record batches over HTTP, directly from the page cache. */
 @NullMarked
 package io.milena.http.segments;
 

@@ -14,13 +14,13 @@ import org.apache.kafka.common.utils.internals.CloseableIterator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A reader's place in one partition. While it has records at hand it holds one stretch of the log,
- * {@value #READ_BYTES} bytes or a single larger batch; otherwise an offset. What lies on another
- * node is asked for, and held when it has come.
+ * A reader's position in one partition. While records are buffered, it holds one chunk of the log:
+ * {@value #READ_BYTES} bytes or a single larger batch. Otherwise it holds only an offset. Remote
+ * data is fetched asynchronously and buffered when it arrives.
  */
 public final class Cursor {
 
-  /** Of one stretch, about. */
+  /** The approximate size of a chunk. */
   public static final int READ_BYTES = 64 * 1024;
 
   private final Feed feed;
@@ -37,7 +37,7 @@ public final class Cursor {
   private boolean hasSeenTransactions;
 
   /**
-   * Whether the current stretch is read with {@code read_committed}. Only such a read returns the
+   * Whether the current chunk is read with {@code read_committed}. Only such a read returns the
    * aborted transactions, so an uncommitted reader also uses it below the last stable offset.
    */
   private boolean isStable;
@@ -46,9 +46,12 @@ public final class Cursor {
   private Set<Long> abortedProducers = Set.of();
 
   /**
-   * @param next offset to be read next
-   * @param committedOnly leave out what was aborted, and wait for what is undecided
-   * @param arrival run on any thread when what was asked for has come: the time to fill again
+   * Creates a cursor.
+   *
+   * @param next the first offset to read
+   * @param committedOnly whether to skip aborted records and stop at the last stable offset
+   * @param arrival runs on any thread when a remote fetch completes and {@link #fill} should be
+   *     called again
    */
   public Cursor(Feed feed, long next, boolean committedOnly, Runnable arrival) {
     this.feed = feed;
@@ -65,7 +68,7 @@ public final class Cursor {
     return feed;
   }
 
-  /** Offset to be read next. */
+  /** Returns the next offset to read. */
   public long next() {
     return next;
   }
@@ -84,14 +87,12 @@ public final class Cursor {
     return committedOnly || (hasSeenTransactions && next < feed.end(true));
   }
 
-  /** Whether the next stretch is on its way from another node. */
+  /** Returns whether a remote fetch is in flight. */
   public boolean isAsking() {
     return asking;
   }
 
-  /**
-   * Whether another node has to be asked for the next stretch, or has been and has not answered.
-   */
+  /** Returns whether the next chunk requires a remote fetch, which may already be in flight. */
   public boolean mustAsk() {
     return feed instanceof RemoteFeed remote
         && arrived == null
@@ -99,9 +100,9 @@ public final class Cursor {
   }
 
   /**
-   * Takes up the next stretch of the log.
+   * Loads the next chunk of the log.
    *
-   * @return false when there is nothing to read now
+   * @return false if there is nothing to read now
    */
   public boolean fill() throws IOException {
     while (true) {
@@ -144,7 +145,7 @@ public final class Cursor {
     return false;
   }
 
-  /** What has come, or null; then it is asked for unless there is nothing to ask for. */
+  /** Returns the fetched chunk. If there is none, starts a fetch if needed and returns null. */
   private Feed.@Nullable Stretch ask(RemoteFeed remote) {
     Feed.Stretch known = arrived;
     arrived = null;
@@ -164,7 +165,7 @@ public final class Cursor {
               arrived = stretch;
               arrived();
             } else {
-              // No leader, or a new one that does not know yet how far it is committed.
+              // There is no leader, or the new leader does not know its high watermark yet.
               remote.later(this::arrived);
             }
           });
@@ -181,7 +182,7 @@ public final class Cursor {
     arrival.run();
   }
 
-  /** The next record at hand, or null when the stretch is used up. */
+  /** Returns the next buffered record, or null if the chunk is exhausted. */
   public @Nullable Record poll() {
     while (true) {
       if (records != null) {
@@ -194,7 +195,7 @@ public final class Cursor {
         }
         records.close();
         records = null;
-        // A batch may end with offsets that compaction has emptied.
+        // Compaction may have removed the last records of a batch.
         next = Math.max(next, batchEnd);
       }
       if (batches == null || !batches.hasNext()) {
@@ -237,7 +238,7 @@ public final class Cursor {
         && ControlRecordType.parse(markers.next().key()) == ControlRecordType.ABORT;
   }
 
-  /** Gives up what is at hand. */
+  /** Releases the buffered data. */
   public void close() {
     batches = null;
     arrived = null;

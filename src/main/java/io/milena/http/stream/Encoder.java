@@ -7,23 +7,23 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes what is sent of records; one a stream, used by its stage alone.
+ * Encodes the records of one stream. Only the stream's stage uses it.
  *
- * @param <T> what is sent at a time
+ * @param <T> the type of the emitted elements
  */
 interface Encoder<T> {
 
   /**
-   * Adds what comes before all records, if anything does.
+   * Adds the preamble, if the format has one.
    *
-   * @param position where the reader begins
+   * @param position the reader's start position
    */
   void begin(Supplier<String> position);
 
   /**
    * Adds a record.
    *
-   * @param position the reader's position after it, if it is wanted
+   * @param position the reader's position after the record, computed only if needed
    * @param transaction see {@link Cursor#transaction}
    */
   void add(
@@ -32,15 +32,15 @@ interface Encoder<T> {
       Supplier<String> position,
       @Nullable String transaction);
 
-  /** Bytes that were added since the last {@link #take}. */
+  /** Returns the number of bytes added since the last {@link #take}. */
   int sizeBytes();
 
-  /** Everything that was added since the last call. */
+  /** Removes and returns everything that was added since the last call. */
   T take();
 
-  /** What is sent when there is nothing to send; null for nothing. */
+  /** Returns the element to send on an idle stream, or null if there is none. */
   @Nullable T keepAlive();
 
-  /** What is sent last where the stream ends though its reader wants more; null for nothing. */
+  /** Returns the final element of a stream that ends with an error, or null if there is none. */
   @Nullable T end(HttpFailure why);
 }

@@ -5,10 +5,10 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.record.internal.RecordBatch;
 
-/** A partition as readers see it, on this node or on the one that leads it. */
+/** A readable partition, backed by a local replica or by its remote leader. */
 public sealed interface Feed permits LocalFeed, RemoteFeed {
 
-  /** In place of an offset that is not known yet. */
+  /** The value of an offset that is not known yet. */
   long UNKNOWN = -1;
 
   TopicPartition partition();
@@ -16,34 +16,35 @@ public sealed interface Feed permits LocalFeed, RemoteFeed {
   Uuid topicId();
 
   /**
-   * Exclusive end of what readers may see, as far as this node knows, or {@link #UNKNOWN}.
+   * Returns the exclusive end of the readable offsets as known to this node, or {@link #UNKNOWN}.
    *
-   * @param committedOnly whether what is undecided lies behind it
+   * @param committedOnly whether to return the last stable offset instead of the high watermark
    */
   long end(boolean committedOnly);
 
   /**
-   * Runs a waker whenever there may be something new, until it is removed, on any thread. It must
-   * be quick.
+   * Registers a callback that runs, on any thread, whenever new data may be available. It must
+   * return quickly.
    */
   void watch(Runnable waker);
 
   void unwatch(Runnable waker);
 
   /**
-   * A transaction whose records are to be left out.
+   * An aborted transaction, whose records are skipped.
    *
-   * @param firstOffset from which on
+   * @param firstOffset the first offset of the transaction
    */
   record Aborted(long producerId, long firstOffset) {}
 
   /**
-   * Batches of a log.
+   * A chunk of batches read from a log.
    *
-   * @param from offset that they are read from; later than the one asked for where retention was
-   *     quicker than the reader
-   * @param end offset that follows all of them, or that follows what there is nothing of
-   * @param aborted of those that overlap with them, by first offset; none unless asked for
+   * @param from the offset at which the read started; later than requested if retention has deleted
+   *     records
+   * @param end the offset after the batches, or after a range without records
+   * @param aborted the overlapping aborted transactions, ordered by first offset; empty unless
+   *     requested
    */
   record Stretch(
       long from, long end, Iterable<? extends RecordBatch> batches, List<Aborted> aborted) {}

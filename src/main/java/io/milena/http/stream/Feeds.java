@@ -7,7 +7,9 @@ import io.milena.replication.ReplicaRole;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
-/** Partitions to read: this node's replicas where it has them, else what their leaders have. */
+/**
+ * Provides the feeds of partitions: a local replica if there is one, otherwise the remote leader.
+ */
 public final class Feeds {
 
   private final HttpNode node;
@@ -20,7 +22,7 @@ public final class Feeds {
     this.remote = remote;
   }
 
-  /** The partition of a topic of the image. */
+  /** Returns the feed of a partition. */
   public Feed find(TopicImage topic, int partition) {
     TopicPartition key = new TopicPartition(topic.name(), partition);
     Replica replica = node.replicas().find(topic.id(), key);
@@ -31,7 +33,7 @@ public final class Feeds {
         : remote.of(topic.id(), key);
   }
 
-  /** The same by name; null when there is no such partition. */
+  /** Returns the feed of a partition by topic name, or null if the partition does not exist. */
   public @Nullable Feed find(TopicPartition partition) {
     TopicImage topic = node.metadata().image().topic(partition.topic());
     return topic == null || partition.partition() >= topic.partitions().size()
@@ -40,10 +42,11 @@ public final class Feeds {
   }
 
   /**
-   * A partition that can be read up to an offset at once, without being watched: at its leader
-   * where this node's replica lags behind.
+   * Returns a feed that can be read up to an offset immediately, without being watched. It reads
+   * from the leader if the local replica lags.
    *
-   * @param end exclusive; the leader has said that such readers may see all before it
+   * @param end the exclusive end offset, which the leader has reported as readable at this
+   *     isolation level
    */
   public Feed reaching(TopicImage topic, int partition, long end, boolean committedOnly) {
     Feed feed = find(topic, partition);

@@ -6,12 +6,12 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.function.Supplier;
 
-/** How records follow each other on the wire. */
+/** The formats that delimit records in a text stream. */
 enum Framing {
-  /** Server-Sent Events: each with the position after it as its id. */
+  /** Server-Sent Events. Each event's ID is the position after its record. */
   SSE("text/event-stream", ":\n\n", "event:error\ndata:%s\n\n") {
-    // An id without data is no event, yet browsers keep it: one whose connection breaks before the
-    // first event comes again with it.
+    // An ID without data dispatches no event, but browsers remember it, so they can resume even if
+    // the connection breaks before the first event.
     @Override
     void begin(ByteArrayOutputStream out, boolean positions, Supplier<String> position) {
       out.writeBytes(("id:" + position.get() + "\n\n").getBytes(StandardCharsets.UTF_8));
@@ -24,7 +24,7 @@ enum Framing {
       out.writeBytes(END_OF_EVENT);
     }
   },
-  /** A line a record. An empty line now and then says that the stream lives. */
+  /** One line per record, with empty lines as keep-alives. */
   NDJSON("application/x-ndjson", "\n", "%s\n") {
     @Override
     void begin(ByteArrayOutputStream out, boolean positions, Supplier<String> position) {
@@ -54,9 +54,9 @@ enum Framing {
   }
 
   /**
-   * What a client wants most; of what it wants as much, SSE if it names it.
+   * Returns the client's preferred format. A tie selects SSE only if it is listed explicitly.
    *
-   * @param accept value of the header: RFC 9110, section 12.5.1
+   * @param accept the value of the Accept header (RFC 9110, section 12.5.1)
    */
   static Framing accepted(String accept) {
     double sse = quality(accept, SSE.mediaType, "text/*", "*/*");
@@ -65,7 +65,7 @@ enum Framing {
     return sse > ndjson || (sse == ndjson && isNamed) ? SSE : NDJSON;
   }
 
-  /** From 0 to 1, by the first of the ranges that is there. */
+  /** Returns the quality, from 0 to 1, of the first of the media ranges that the header lists. */
   private static double quality(String accept, String... ranges) {
     for (String range : ranges) {
       for (String element : accept.split(",")) {
@@ -87,20 +87,20 @@ enum Framing {
     return mediaType;
   }
 
-  /** What is sent when there is nothing to send. */
+  /** Returns the text to send on an idle stream. */
   String keepAlive() {
     return keepAlive;
   }
 
-  /** What is sent last where there is an error. */
+  /** Returns the final text of a stream that ends with an error. */
   String error(String json) {
     return error.formatted(json);
   }
 
   /**
-   * Adds what comes before all records.
+   * Adds the preamble.
    *
-   * @param positions whether they are wanted where the format has no place of its own for them
+   * @param positions whether to write positions in a format that does not always include them
    */
   abstract void begin(ByteArrayOutputStream out, boolean positions, Supplier<String> position);
 

@@ -15,7 +15,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
-/** A replica on this node: its published views are read, without asking anybody. */
+/** A feed that reads the published views of a local replica directly. */
 record LocalFeed(Replica replica, ViewHub hub) implements Feed {
 
   static ToLongFunction<ReplicaView> bound(boolean committedOnly) {
@@ -48,10 +48,10 @@ record LocalFeed(Replica replica, ViewHub hub) implements Feed {
   }
 
   /**
-   * What follows an offset.
+   * Reads the chunk that starts at an offset.
    *
-   * @param bytes to read about, one batch at least
-   * @return null when there is nothing to read now
+   * @param bytes the approximate size to read; at least one batch is read
+   * @return null if there is nothing to read now
    */
   @Nullable Stretch read(long offset, int bytes, boolean committedOnly) throws IOException {
     ReplicaView view = replica.view();
@@ -62,7 +62,7 @@ record LocalFeed(Replica replica, ViewHub hub) implements Feed {
     }
     long from = Math.max(offset, log.logStartOffset());
     if (from >= bound) {
-      // Retention may have taken all that the reader had before it.
+      // Retention may have deleted all records that the reader had not read yet.
       return from > offset ? new Stretch(from, from, List.of(), List.of()) : null;
     }
     FileRegion region;
@@ -73,7 +73,7 @@ record LocalFeed(Replica replica, ViewHub hub) implements Feed {
       throw damaged;
     }
     if (region.isEmpty()) {
-      // Compaction has left nothing up to here.
+      // Compaction has removed all records up to the bound.
       return new Stretch(from, bound, List.of(), List.of());
     }
     List<Aborted> aborted =

@@ -15,12 +15,12 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records as WebSocket messages, one each, and the position before them if it is wanted. The
- * protocol has pings of its own.
+ * Encodes each record as a WebSocket message, optionally preceded by the start position. It sends
+ * no keep-alives, because WebSocket has its own pings.
  */
 final class MessageEncoder implements Encoder<List<Message>> {
 
-  /** Codes of a server's own begin here: what follows is the status that HTTP has for it. */
+  /** The base of application-defined close codes, to which the HTTP status is added. */
   private static final int OWN_CODES = 4000;
 
   private final RecordJson json;

@@ -11,34 +11,36 @@ import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a reader is in each of its partitions, as text: the id of an event, which a browser sends
- * back as {@code Last-Event-ID} when it comes again.
+ * The text form of a reader's position in each partition. It is the event ID that a browser sends
+ * back as {@code Last-Event-ID} when it reconnects.
  *
  * <pre>
  * orders@Xk3f:0=1523,1=877;users@b_2A:0=12
  * </pre>
  *
- * Numbers are the partition and the offset to be read next in it. Behind the {@code @} are the
- * first characters of the topic's id: a topic that was deleted and created anew has another. Who
- * writes such a text may leave them out.
+ * Each pair is a partition and the next offset to read. The {@code @} is followed by the first
+ * characters of the topic ID, which changes when a topic is recreated. Clients may omit the ID.
  */
 public final class Positions {
 
-  /** Longest text taken: 10,000 partitions, whatever their offsets. */
+  /** The maximum length, which fits 10,000 partitions with any offsets. */
   private static final int LENGTH_MAX = 256 * 1024;
 
-  /** Of a topic's id: enough to tell it from those before it, as every event has them. */
+  /**
+   * The length of the topic ID prefix: short, since every event has it, but enough to detect a
+   * recreated topic.
+   */
   private static final int ID_LENGTH = 4;
 
   static final int PARTITION_NOT_FOUND = 40402;
 
   private Positions() {}
 
-  /** The order in which partitions are named. */
+  /** The order in which partitions are listed. */
   static final Comparator<TopicPartition> ORDER =
       Comparator.comparing(TopicPartition::topic).thenComparingInt(TopicPartition::partition);
 
-  /** Such a text in the making; partitions are added in {@link #ORDER}. */
+  /** A builder for a position. Add partitions in {@link #ORDER}. */
   public static final class Text {
     private final StringBuilder text = new StringBuilder();
     private String topic = "";
@@ -68,11 +70,10 @@ public final class Positions {
   }
 
   /**
-   * Reads such a text.
+   * Parses a position, ignoring topics that do not exist or have been recreated.
    *
-   * @param topics finds those that there are; what is said of others is left out, as it is of an
-   *     earlier topic of the same name
-   * @throws HttpFailure 400 for what is none
+   * @param topics looks up a topic by name
+   * @throws HttpFailure 400 if the text is malformed
    */
   public static Map<TopicPartition, Long> parse(
       String text, Function<String, @Nullable TopicImage> topics) {
@@ -80,10 +81,10 @@ public final class Positions {
   }
 
   /**
-   * Reads such a text, of which nothing may be left out.
+   * Parses a position whose partitions must all exist.
    *
-   * @throws HttpFailure 400 for what is none, 404 for a partition that is not there, or was of an
-   *     earlier topic
+   * @throws HttpFailure 400 if the text is malformed, 404 if a partition does not exist or its
+   *     topic was recreated
    */
   public static Map<TopicPartition, Long> parseWhole(
       String text, Function<String, @Nullable TopicImage> topics) {
@@ -123,14 +124,15 @@ public final class Positions {
             throw new HttpFailure(
                 404,
                 PARTITION_NOT_FOUND,
-                "there is no partition %s-%d, or the topic was created anew"
-                    .formatted(name, number));
+                "there is no partition %s-%d, or the topic was recreated".formatted(name, number));
           }
         }
       }
     } catch (NumberFormatException | StringIndexOutOfBoundsException _) {
       throw HttpFailure.badRequest(
-          "'" + text + "' is no position: it reads TOPIC:PARTITION=OFFSET,...;TOPIC:...");
+          "'"
+              + text
+              + "' is not a valid position: the format is TOPIC:PARTITION=OFFSET,...;TOPIC:...");
     }
     return next;
   }

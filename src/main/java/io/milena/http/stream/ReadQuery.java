@@ -9,19 +9,20 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * What streams and pages of records are asked alike.
+ * The query parameters that streams and pages of records share.
  *
- * @param partitions numbers of those to read; none for all
- * @param position where to go on, as {@link Positions} has it; empty at the beginning
- * @param committedOnly leave out what was aborted, and what is undecided
+ * @param partitions the partitions to read; empty for all
+ * @param position the position to resume from, in the format of {@link Positions}; empty for a
+ *     first request
+ * @param committedOnly whether to exclude the records of aborted and open transactions
  */
 public record ReadQuery(
     Set<Integer> partitions, String position, boolean committedOnly, RecordFilter filter) {
 
   /**
-   * Reads a request.
+   * Parses the parameters of a request.
    *
-   * @throws HttpFailure 400 for what it should not say
+   * @throws HttpFailure 400 if a parameter is invalid
    */
   public static ReadQuery of(Exchange exchange) {
     boolean committedOnly =
@@ -29,14 +30,14 @@ public record ReadQuery(
           case "read_committed" -> true;
           case "read_uncommitted" -> false;
           default ->
-              throw HttpFailure.badRequest("isolation is read_committed or read_uncommitted");
+              throw HttpFailure.badRequest("isolation must be read_committed or read_uncommitted");
         };
-    // A browser that comes again sends where it was; so that wins over where it once began.
+    // A reconnecting browser sends its last position, which overrides the one in the URL.
     String position =
         exchange
             .header("Last-Event-ID")
             .filter(id -> !id.isEmpty())
-            // Where EventSource is a library's.
+            // Used by EventSource polyfills.
             .or(() -> exchange.query("lastEventId").filter(id -> !id.isEmpty()))
             .or(() -> exchange.query("position"))
             .orElse("");
@@ -47,17 +48,17 @@ public record ReadQuery(
     return new ReadQuery(partitions, position, committedOnly, new RecordFilter(exchange::queryAll));
   }
 
-  /** The same from another position. */
+  /** Returns a copy with another position. */
   public ReadQuery at(String other) {
     return new ReadQuery(partitions, other, committedOnly, filter);
   }
 
-  /** Whether partitions of this number are to be read. */
+  /** Returns whether the query includes this partition number. */
   public boolean reads(int partition) {
     return partitions.isEmpty() || partitions.contains(partition);
   }
 
-  /** Refuses with 404 a partition that is asked for, and that none of some topics has. */
+  /** Fails with 404 if a requested partition exists in none of the topics. */
   public void requirePartitionsIn(List<TopicImage> topics) {
     int count = topics.stream().mapToInt(topic -> topic.partitions().size()).max().orElse(0);
     for (int partition : partitions) {

@@ -34,18 +34,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The records of a stream. Reads the log only when its reader wants more, a stretch of one
- * partition at a time, the partitions in turn; a reader that stops holds that stretch and nothing
- * else. While there is nothing to read it holds a listener a partition and no thread.
+ * The source of a stream's records. It reads the log only on demand, one chunk at a time and
+ * round-robin across partitions, so a stalled reader holds just one chunk. While idle, it holds one
+ * listener per partition and no thread.
  *
- * @param <T> what is sent at a time
+ * @param <T> the type of the emitted elements
  */
 final class RecordSource<T> extends GraphStage<SourceShape<T>> {
 
   private static final Logger LOG = LoggerFactory.getLogger(RecordSource.class);
   private static final int CHUNK_BYTES = 64 * 1024;
 
-  /** After so many bytes of records that nobody wants, others get their turn. */
+  /** The number of filtered-out bytes after which the stream yields to others. */
   private static final int REJECTED_BYTES_MAX = 256 * 1024;
 
   private static final Duration KEEP_ALIVE = Duration.ofSeconds(15);
@@ -97,7 +97,7 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
       this.wake = wake;
     }
 
-    /** There may be something to read; called from any thread. */
+    /** Signals that new data may be available. May be called from any thread. */
     @Override
     public void run() {
       if (queued.compareAndSet(false, true)) {
@@ -114,7 +114,9 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
       return cursor.next() >= end;
     }
 
-    /** Offset to go on with. The cursor may have read what lies behind the end, and is not sent. */
+    /**
+     * Returns the offset to resume from, excluding unsent records that were read beyond the end.
+     */
     long position() {
       return Math.min(cursor.next(), Math.max(first, end));
     }
@@ -124,7 +126,7 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
 
     private final Encoder<T> encoder = encoders.get();
 
-    /** In the order in which positions name them. */
+    /** The partitions, in the order in which positions list them. */
     private final Map<TopicPartition, Reading> readings = new TreeMap<>(Positions.ORDER);
 
     private final Queue<Reading> ready = new ConcurrentLinkedQueue<>();
@@ -136,9 +138,7 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
     private @Nullable SharedReading shared;
     private @Nullable Reading current;
 
-    /**
-     * What another node is being asked for, and those that have to ask after it, in their order.
-     */
+    /** The partition with a remote fetch in flight, followed by those queued for one. */
     private @Nullable Reading asking;
 
     private final SequencedSet<Reading> toAsk = new LinkedHashSet<>();
@@ -147,10 +147,10 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
     private boolean begun;
     private boolean introduced;
 
-    /** Whether nothing but why it ends is still to be sent. */
+    /** Whether only the final error remains to be sent. */
     private boolean isEnding;
 
-    /** Whether everything has been sent that was asked for. */
+    /** Whether all requested records have been sent. */
     private boolean isComplete;
 
     Logic() {
@@ -181,7 +181,7 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
       scheduleWithFixedDelay(KEEP_ALIVE_TIMER, KEEP_ALIVE, KEEP_ALIVE);
     }
 
-    /** Joins the group: the stream reads what the group gives it. */
+    /** Joins the group, which then determines the partitions to read. */
     private void share() {
       scheduleWithFixedDelay(COMMIT_TIMER, COMMIT, COMMIT);
       SharedReading sharing =
@@ -205,7 +205,7 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
 
                 @Override
                 public void refused(HttpFailure failure) {
-                  LOG.debug("a stream of group {} ends: {}", plan.group(), failure.getMessage());
+                  LOG.debug("Closing a stream of group {}: {}", plan.group(), failure.getMessage());
                   failStage(failure);
                 }
               });
@@ -286,7 +286,7 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
       }
     }
 
-    /** Takes up partitions that have come, and lets go of those that are gone. */
+    /** Starts reading new partitions and stops reading those that are gone. */
     private void follow() {
       MetadataImage image = context.node().metadata().image();
       String refused = begun ? plan.topics().refused(image, plan.apis().client()) : null;
@@ -333,7 +333,7 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
               partition,
               _ -> {
                 Reading before = former.get(partition);
-                // Another topic may have come in the place of one of its name.
+                // The topic may have been recreated under the same name.
                 return before != null && isSameTopic(before.cursor.feed(), feed)
                     ? read(feed, before.position(), before.end)
                     : read(feed, first(feed), plan.end(partition, feed.topicId()));
@@ -342,11 +342,12 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
         end(
             HttpFailure.of(
                 Errors.UNKNOWN_TOPIC_OR_PARTITION,
-                "what this stream reads was deleted: " + String.join(", ", plan.topics().names())));
+                "the topics of this stream were deleted: "
+                    + String.join(", ", plan.topics().names())));
       }
     }
 
-    /** Says why as soon as the reader takes it, then ends. */
+    /** Sends the error as soon as there is demand, then completes. */
     private void end(HttpFailure why) {
       isEnding = true;
       T last = encoder.end(why);
@@ -367,8 +368,10 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
     }
 
     /**
-     * @param first offset to begin with; 0 for the first record there is
-     * @param end offset to end at
+     * Starts reading a partition.
+     *
+     * @param first the first offset to read; 0 for the log start
+     * @param end the exclusive end offset
      */
     private Reading read(Feed feed, long first, long end) {
       Reading reading = new Reading(feed, first, plan.query().committedOnly(), end, ready, wake);
@@ -378,7 +381,7 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
     }
 
     private void produce() {
-      // A group has its own offsets to begin with.
+      // A group member starts at the group's offsets, so it sends no start position.
       if (!introduced && shared == null && !readings.isEmpty()) {
         introduced = true;
         encoder.begin(this::position);
@@ -402,7 +405,8 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
           }
         }
       } catch (IOException | KafkaException failure) {
-        LOG.warn("a stream of {} ends: {}", plan.topics().names(), failure.toString());
+        LOG.warn(
+            "Failed to read a stream of topics {}: {}", plan.topics().names(), failure.toString());
         failStage(failure);
         return;
       }
@@ -413,7 +417,8 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
         }
         push(out, encoder.take());
       }
-      // A group commits all at the end: not before the last chunk is taken, which a quota may hold.
+      // A group member commits everything on completion, so wait until the last chunk, which a
+      // quota may delay, has been accepted.
       if ((left == 0 || (!plan.follow() && isAtEnd())) && (shared == null || isAvailable(out))) {
         if (shared != null) {
           shared.sending(positions());
@@ -423,7 +428,7 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
       }
     }
 
-    /** Adds a record to what is sent; false where the reader does not want it. */
+    /** Adds a record to the output. Returns false if the filter rejects it. */
     private boolean offer(Cursor cursor, Record record) {
       ShownRecord shown = plan.decoding().show(record);
       if (!plan.query().filter().accepts(shown)) {
@@ -435,10 +440,10 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
       return true;
     }
 
-    /** The next partition that has something; false when none has. */
+    /** Selects the next partition with data. Returns false if there is none. */
     private boolean takeNext() throws IOException {
       for (Reading next = ready.poll(); next != null; next = ready.poll()) {
-        // Before it is read: what is published from now on has to be told again.
+        // Reset before reading, so that data published from now on signals again.
         next.taken();
         if (next.cursor.mustAsk()) {
           toAsk.add(next);
@@ -446,8 +451,8 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
           return true;
         }
       }
-      // One at a time: what comes is held until it is sent. One that gets nothing, as it has no
-      // leader, comes last again.
+      // Fetch one at a time, because fetched data is held until it is sent. A partition without a
+      // leader returns to the end of the queue.
       while (!toAsk.isEmpty() && (asking == null || !asking.cursor.isAsking())) {
         if (take(toAsk.removeFirst())) {
           return true;
@@ -470,7 +475,7 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
       return false;
     }
 
-    /** Others first; it may have more. */
+    /** Requeues the current partition after the others, since it may have more data. */
     private void putBack() {
       Reading reading = current;
       current = null;

@@ -12,9 +12,9 @@ import org.apache.kafka.common.record.internal.RecordBatch;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A partition of which this node has no replica to read. However many readers wait for what comes,
- * its leader is asked for it once: they share the newest stretch, and each asks for itself only
- * when it is further behind.
+ * A feed for a partition without a readable local replica. New records are fetched from the leader
+ * once for all waiting readers, which share the latest chunk. Only a reader that lags further
+ * fetches on its own.
  */
 final class RemoteFeed implements Feed {
 
@@ -65,23 +65,25 @@ final class RemoteFeed implements Feed {
     return !wakers.isEmpty();
   }
 
-  /** Asks the leader; see {@link RemoteFeeds#fetch}. */
+  /** Fetches from the leader; see {@link RemoteFeeds#fetch}. */
   CompletionStage<Stretch> fetch(long offset, int bytes, boolean committedOnly) {
     return feeds.fetch(this, offset, bytes, committedOnly);
   }
 
-  /** Runs a task after the pause that a failed request needs. */
+  /** Runs a task after the backoff for a failed request. */
   void later(Runnable task) {
     feeds.later(task);
   }
 
-  /** The stretch that came last, if the record at this offset is in it. */
+  /** Returns the latest chunk if it contains the offset, otherwise null. */
   @Nullable Stretch newestWith(long offset) {
     Stretch last = newest;
     return last != null && last.from() <= offset && offset < last.end() ? last : null;
   }
 
-  /** The leader says how far the partition is committed; what an earlier one said may be more. */
+  /**
+   * Records the offsets that the leader reported, unless an earlier leader reported higher ones.
+   */
   void learn(long newHighWatermark, long newLastStableOffset) {
     boolean isNews;
     boolean isFirst;
@@ -99,14 +101,14 @@ final class RemoteFeed implements Feed {
     }
   }
 
-  /** What has come since the high watermark before. */
+  /** Caches the records that were fetched since the previous high watermark. */
   void take(long from, MemoryRecords records) {
     long end = from;
     for (RecordBatch batch : records.batches()) {
       end = batch.nextOffset();
     }
     if (end > from && isWatched()) {
-      // A copy: what it came in has other partitions as well.
+      // Copy, because the response buffer also holds other partitions.
       ByteBuffer copy =
           ByteBuffer.allocate(records.sizeInBytes()).put(records.buffer().duplicate()).flip();
       newest = new Stretch(from, end, MemoryRecords.readableRecords(copy).batches(), List.of());

@@ -31,27 +31,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads partitions from the nodes that lead them. One request a leader waits there, for up to
- * {@value #WAIT_MS_MAX} ms, for all the partitions that somebody waits for; when leadership moves,
- * the new leader is asked.
+ * Fetches partitions from their leaders. One long-poll request per leader waits up to {@value
+ * #WAIT_MS_MAX} ms for all watched partitions. When leadership moves, the new leader is polled.
  */
 public final class RemoteFeeds implements MetadataService.MetadataListener {
 
   private static final Logger LOG = LoggerFactory.getLogger(RemoteFeeds.class);
 
-  /** How long a leader waits for records at first. */
+  /** The initial maximum wait of a fetch. */
   private static final int WAIT_MS_MIN = 500;
 
-  /** How long it waits where nothing comes. */
+  /** The maximum wait of a fetch for idle partitions. */
   private static final int WAIT_MS_MAX = 30_000;
 
   private static final Duration PAUSE = Duration.ofMillis(100);
   private static final Duration SOON = Duration.ofMillis(5);
 
-  /** Of one partition that is waited for. */
+  /** The fetch size limit per watched partition. */
   private static final int NEWS_BYTES = 64 * 1024;
 
-  /** Of all partitions of one leader. */
+  /** The fetch size limit per leader. */
   private static final int NEWS_BYTES_MAX = 4 * 1024 * 1024;
 
   private static final int NO_SESSION = -1;
@@ -60,7 +59,7 @@ public final class RemoteFeeds implements MetadataService.MetadataListener {
   private final MetadataService metadata;
   private final Map<Key, RemoteFeed> feeds = new ConcurrentHashMap<>();
 
-  /** Nodes that have been asked for news, by their ids. */
+  /** The leaders that have been polled, by node ID. */
   private final Map<Integer, Leader> asked = new ConcurrentHashMap<>();
 
   private record Key(Uuid topicId, int partition) {}
@@ -71,7 +70,7 @@ public final class RemoteFeeds implements MetadataService.MetadataListener {
     metadata.subscribe(this);
   }
 
-  /** The partition; the same one for as long as its topic exists. */
+  /** Returns the feed of a partition, which is the same instance as long as its topic exists. */
   RemoteFeed of(Uuid topicId, TopicPartition partition) {
     return feeds.computeIfAbsent(
         new Key(topicId, partition.partition()), _ -> new RemoteFeed(topicId, partition, this));
@@ -86,7 +85,7 @@ public final class RemoteFeeds implements MetadataService.MetadataListener {
     feeds.values().stream().filter(RemoteFeed::isWatched).forEach(this::follow);
   }
 
-  /** Sees to it that the partition's leader is asked for news of it. */
+  /** Ensures that the partition's leader is polled for new records. */
   void follow(RemoteFeed feed) {
     apis.leader(feed.partition())
         .ifPresent(leader -> asked.computeIfAbsent(leader, Leader::new).lookSoon());
@@ -97,8 +96,8 @@ public final class RemoteFeeds implements MetadataService.MetadataListener {
   }
 
   /**
-   * Watched partitions that a node leads, and since which leader epoch. Where one ends its first
-   * reader asks: until then it is not among them.
+   * Returns the watched partitions that a node leads, with their leader epochs. A partition is
+   * included only after its first reader has fetched its end offset.
    */
   private Map<RemoteFeed, Integer> ledBy(int node) {
     MetadataImage image = metadata.image();
@@ -118,9 +117,9 @@ public final class RemoteFeeds implements MetadataService.MetadataListener {
   }
 
   /**
-   * A node that is asked for news of what it leads. One request waits there, and the longer nothing
-   * changes the longer it may. What somebody begins to wait for meanwhile goes in a second, short
-   * one, again and again, until the first has been answered and the next can have it all.
+   * Polls one leader for new records. The main long poll waits longer the longer the set of
+   * partitions is unchanged. Partitions that become watched meanwhile use a second, short poll,
+   * repeated until the main poll returns and can include them.
    */
   private final class Leader {
 
@@ -130,14 +129,14 @@ public final class RemoteFeeds implements MetadataService.MetadataListener {
     private final AtomicBoolean looksSoon = new AtomicBoolean();
     private int waitMs = WAIT_MS_MIN;
 
-    /** Each answer that is full serves the first ones only: each request begins with others. */
+    /** Rotates the partition order, because a full response only serves the first partitions. */
     private int round;
 
     Leader(int node) {
       this.node = node;
     }
 
-    /** A request under way, or none. */
+    /** The state of a poll, which may be in flight. */
     private static final class Poll {
       private boolean open;
       private Map<RemoteFeed, Integer> covered = Map.of();
@@ -152,7 +151,9 @@ public final class RemoteFeeds implements MetadataService.MetadataListener {
       }
     }
 
-    /** Many may come at a time: a stream of a thousand partitions, or many streams. */
+    /**
+     * Schedules a poll, coalescing bursts from many streams or from a stream of many partitions.
+     */
     void lookSoon() {
       if (looksSoon.compareAndSet(false, true)) {
         apis.after(
@@ -164,7 +165,7 @@ public final class RemoteFeeds implements MetadataService.MetadataListener {
       }
     }
 
-    /** Asks for what nobody is asking for. */
+    /** Polls the partitions that no in-flight request covers. */
     private synchronized void look() {
       if (all.open && late.open) {
         return;
@@ -198,7 +199,7 @@ public final class RemoteFeeds implements MetadataService.MetadataListener {
       fetch(node, request)
           .whenComplete((response, failure) -> {
             if (failure != null) {
-              LOG.debug("node {} cannot be asked for news: {}", node, failure.toString());
+              LOG.debug("Failed to fetch new records from node {}: {}", node, failure.toString());
             }
             if (failure == null && learn(response, from)) {
               again(poll);
@@ -214,7 +215,7 @@ public final class RemoteFeeds implements MetadataService.MetadataListener {
     }
   }
 
-  /** Whether there was an answer for every partition. */
+  /** Applies a fetch response. Returns whether every partition succeeded. */
   private boolean learn(FetchResponseData response, Map<Key, Long> from) {
     boolean fine = response.errorCode() == Errors.NONE.code();
     for (var topic : response.responses()) {
@@ -234,10 +235,10 @@ public final class RemoteFeeds implements MetadataService.MetadataListener {
   }
 
   /**
-   * Reads from the leader what follows an offset.
+   * Fetches the chunk that starts at an offset from the leader.
    *
-   * @param bytes about; one batch at least
-   * @return empty when there is nothing now; fails while there is no leader
+   * @param bytes the approximate size to fetch; at least one batch is fetched
+   * @return the chunk, which is empty if there are no new records; fails while there is no leader
    */
   CompletionStage<Feed.Stretch> fetch(
       RemoteFeed feed, long offset, int bytes, boolean committedOnly) {
@@ -260,7 +261,7 @@ public final class RemoteFeeds implements MetadataService.MetadataListener {
     PartitionData data = response.responses().getFirst().partitions().getFirst();
     Errors error = Errors.forCode(data.errorCode());
     if (error == Errors.OFFSET_OUT_OF_RANGE && offset < data.logStartOffset()) {
-      // Retention was quicker than this reader.
+      // Retention has deleted the reader's position.
       return new Feed.Stretch(data.logStartOffset(), data.logStartOffset(), List.of(), List.of());
     }
     if (error != Errors.NONE) {
@@ -277,7 +278,7 @@ public final class RemoteFeeds implements MetadataService.MetadataListener {
     feed.learn(data.highWatermark(), data.lastStableOffset());
     return new Feed.Stretch(
         offset,
-        // Compaction may have left nothing up to the end.
+        // Compaction may have removed all records up to the end.
         records.sizeInBytes() == 0 ? Math.max(offset, bound) : offset,
         records.batches(),
         aborted);

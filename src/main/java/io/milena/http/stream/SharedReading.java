@@ -15,25 +15,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A stream's membership in a group, whose members share the partitions. Commits what the connection
- * took a while ago: what it took since may never have reached a reader that is gone, and goes to
- * another member again.
+ * A stream's membership in a consumer group. It commits only the records that the connection
+ * accepted some time ago, because more recent ones may not have reached a reader that has
+ * disconnected. Those are redelivered to another member.
  *
- * <p>All of it runs within the stream's stage, but for {@link GroupMember.Listener}'s methods.
+ * <p>All methods except those of {@link GroupMember.Listener} run inside the stream's stage.
  */
 final class SharedReading implements GroupMember.Listener {
 
   private static final Logger LOG = LoggerFactory.getLogger(SharedReading.class);
 
-  /** What a stream offers. */
+  /** The callbacks into the stream's stage. */
   interface Stage {
     /** Runs a task within the stage, or never if the stage has ended. */
     void run(Runnable task);
 
-    /** The partitions have changed. */
+    /** Called when the assignment has changed. */
     void changed();
 
-    /** The group refuses the stream. */
+    /** Called when the group rejects the stream. */
     void refused(HttpFailure failure);
   }
 
@@ -48,11 +48,12 @@ final class SharedReading implements GroupMember.Listener {
   private Map<TopicPartition, Long> delivered = Map.of();
   private Map<TopicPartition, Long> settled = Map.of();
 
-  /** What the group has, as far as it is known. */
+  /** The group's committed offsets, as far as they are known. */
   private Map<TopicPartition, Long> committed = Map.of();
 
   /**
-   * @param uncommitted where to begin in a partition that the group has committed nothing for
+   * Creates a membership. {@code uncommitted} returns the start offset of a partition without a
+   * committed offset.
    */
   SharedReading(
       Groups groups, String group, ToLongFunction<TopicPartition> uncommitted, Stage stage) {
@@ -67,29 +68,29 @@ final class SharedReading implements GroupMember.Listener {
     joining.start();
   }
 
-  /** The partitions to read, and where to begin in each. */
+  /** Returns the assigned partitions and their start offsets. */
   Map<TopicPartition, Long> assignment() {
     return assignment;
   }
 
-  /** Whether the group has given it its share, which may be empty. */
+  /** Returns whether the group has provided an assignment, which may be empty. */
   boolean isAssigned() {
     return isAssigned;
   }
 
-  /** The stream hands over what ends at these positions. */
+  /** Records that the stream is emitting the records up to these positions. */
   void sending(Map<TopicPartition, Long> positions) {
     sent = positions;
   }
 
-  /** What was handed over last has been taken. */
+  /** Records that the last emitted element has been accepted. */
   void taken() {
     delivered = sent;
   }
 
   /**
-   * The partition's topic is gone. If another comes in its place, it is read from its first record,
-   * and nothing that was read of the one before is committed for it.
+   * Handles the deletion of a partition's topic. A recreated topic is read from its first record,
+   * and no offset of the deleted topic is committed for it.
    */
   void deleted(TopicPartition partition) {
     if (assignment.containsKey(partition)) {
@@ -109,7 +110,7 @@ final class SharedReading implements GroupMember.Listener {
     return changed;
   }
 
-  /** Called now and then: commits what had been taken at the call before. */
+  /** Commits the positions that had been delivered at the previous call. Called periodically. */
   void tick() {
     var _ = commit(settled);
     settled = delivered;
@@ -130,17 +131,18 @@ final class SharedReading implements GroupMember.Listener {
     return joined
         .commit(offsets)
         .exceptionally(failure -> {
-          LOG.debug("a stream of group {} cannot commit: {}", group, failure.toString());
-          // All of it again next time.
+          LOG.debug(
+              "Failed to commit offsets for a stream of group {}: {}", group, failure.toString());
+          // Commit all offsets again next time.
           stage.run(() -> committed = Map.of());
           return null;
         });
   }
 
   /**
-   * The stream has ended.
+   * Commits and leaves the group when the stream ends.
    *
-   * @param complete by itself, with everything sent that was asked for
+   * @param complete whether the stream ended normally after sending all requested records
    */
   void leave(boolean complete) {
     GroupMember joined = member;
@@ -176,8 +178,8 @@ final class SharedReading implements GroupMember.Listener {
   }
 
   /**
-   * Where it begins counts as settled, so that the group has an offset also of a partition of which
-   * nothing is sent: whoever reads it next goes on there.
+   * Applies an assignment. The start offsets count as settled, so that they are committed even for
+   * partitions from which nothing is sent, and the next reader resumes there.
    */
   private void take(
       Map<TopicPartition, Long> begin, Map<TopicPartition, Long> known, boolean assigned) {

@@ -6,13 +6,13 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * What all streams of a node share.
+ * The state shared by all streams of a node.
  *
- * @param feeds partitions to read
+ * @param feeds provides the partitions to read
  * @param topics wakes streams whose topics change
- * @param members makes streams members of groups
- * @param open streams now
- * @param records sent
+ * @param members creates group members for streams
+ * @param open the number of open streams
+ * @param records the number of records sent
  */
 record StreamContext(
     HttpNode node,

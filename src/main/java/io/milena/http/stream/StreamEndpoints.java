@@ -35,8 +35,8 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 
 /**
- * {@code GET /stream}: topics as Server-Sent Events, NDJSON or WebSocket, whichever the client asks
- * for.
+ * Serves {@code GET /stream}, which streams topics as Server-Sent Events, NDJSON, CSV or WebSocket
+ * messages, as requested by the client.
  */
 public final class StreamEndpoints {
 
@@ -44,8 +44,10 @@ public final class StreamEndpoints {
   private final StreamPlanner planner;
 
   /**
-   * @param feeds partitions to read
-   * @param executor runs what wakes streams whose topics change
+   * Creates the endpoints.
+   *
+   * @param feeds provides the partitions to read
+   * @param executor wakes streams whose topics change
    */
   public StreamEndpoints(
       HttpNode node, Feeds feeds, GroupMembers members, RecordDecoder decoder, Executor executor) {
@@ -61,17 +63,17 @@ public final class StreamEndpoints {
     this.planner = new StreamPlanner(context, decoder);
   }
 
-  /** What it serves. */
+  /** Returns the endpoints. */
   public List<Endpoint> endpoints() {
     return List.of(new Endpoint("GET", "/stream", this::stream).streaming());
   }
 
-  /** Streams that are open now. */
+  /** Returns the number of open streams. */
   public int open() {
     return context.open().get();
   }
 
-  /** Records that were sent. */
+  /** Returns the number of records sent. */
   public long records() {
     return context.records().sum();
   }
@@ -105,7 +107,7 @@ public final class StreamEndpoints {
       encoder = CsvEncoder::new;
     } else {
       Framing framing = framing(exchange);
-      // An event has its position as its id.
+      // An SSE event already has its position as its ID.
       RecordJson json = RecordJson.of(exchange, positions && framing == Framing.NDJSON);
       type = ContentTypes.parse(framing.mediaType());
       encoder = () -> new TextEncoder(framing, json);
@@ -115,7 +117,7 @@ public final class StreamEndpoints {
     }
     Source<ByteString, NotUsed> records =
         Source.fromGraph(new RecordSource<>(context, plan, encoder));
-    // One with a limit leaves a connection that can be used again.
+    // A stream with a limit is a regular response, so its connection can be reused.
     boolean isEndless = plan.follow() && plan.limit().isEmpty() && speaksChunks(exchange);
     HttpResponse response =
         isEndless
@@ -127,8 +129,8 @@ public final class StreamEndpoints {
   }
 
   /**
-   * What the client says is read and dropped, also once all is sent: Akka HTTP finds the client's
-   * closing frame only behind its messages.
+   * Reads and discards the client's messages, even after everything is sent, because Akka HTTP only
+   * sees the Close frame after the messages that precede it.
    */
   private static Flow<Message, Message, NotUsed> untilTheClientGoes(
       Source<Message, NotUsed> messages) {
@@ -151,7 +153,7 @@ public final class StreamEndpoints {
       case "sse" -> Framing.SSE;
       case "ndjson" -> Framing.NDJSON;
       case "" -> Framing.accepted(exchange.header("Accept").orElse("*/*"));
-      default -> throw HttpFailure.badRequest("as is sse, ndjson or csv");
+      default -> throw HttpFailure.badRequest("as must be sse, ndjson or csv");
     };
   }
 }

@@ -11,23 +11,24 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 
 /**
- * What a reader asked for.
+ * The resolved parameters of a stream.
  *
- * @param apis as the reader calls them
- * @param topics which
- * @param topicIds of the topics, by name, that there are when the stream begins: what is said of a
- *     partition counts for no later topic of its name
- * @param begin offset to begin with, for every partition there is when the stream begins; one that
- *     comes later begins with its first record
- * @param ends where every partition ends that there is when the stream begins, unless it follows;
- *     of one that comes later nothing is read then
- * @param query which partitions and records
- * @param decoding how they are shown
- * @param limit end after so many records
- * @param group whose partitions it shares, and commits for; empty for none
- * @param sessionTimeoutMs after which the group gives its share to others when its node is gone
- * @param follow wait for what comes; otherwise end where the partitions ended at the beginning,
- *     with a group once it has read its share up to there
+ * @param apis the Kafka APIs, called as the reader's principal
+ * @param topics the selected topics
+ * @param topicIds the IDs of the topics that exist when the stream starts, by name; the planned
+ *     offsets do not apply to a recreated topic
+ * @param begin the start offset of each partition that exists when the stream starts; a later
+ *     partition is read from its first record
+ * @param ends the end offset of each partition when the stream starts, unless it follows; later
+ *     partitions are then not read
+ * @param query selects the partitions and records
+ * @param decoding the deserializers
+ * @param limit the number of records after which the stream ends
+ * @param group the group to join and commit for; empty for none
+ * @param sessionTimeoutMs the time after which the group reassigns the partitions if this node
+ *     fails
+ * @param follow whether to wait for new records; otherwise the stream ends when its partitions, or
+ *     those that its group assigned, reach their initial end offsets
  */
 record StreamPlan(
     KafkaApis apis,
@@ -44,17 +45,17 @@ record StreamPlan(
 
   private static final long NO_END = Long.MAX_VALUE;
 
-  /** The topics to read that there are now. */
+  /** Returns the selected topics that currently exist. */
   List<TopicImage> topicsIn(MetadataImage image) {
     return topics.in(image, apis.client());
   }
 
-  /** Offset to begin with in a partition of the topic with this id; 0 for its first record. */
+  /** Returns the start offset in a partition of the topic with this ID; 0 for the log start. */
   long begin(TopicPartition partition, Uuid topicId) {
     return isPlanned(partition, topicId) ? begin.getOrDefault(partition, 0L) : 0;
   }
 
-  /** Offset to end at in a partition of the topic with this id. */
+  /** Returns the end offset in a partition of the topic with this ID. */
   long end(TopicPartition partition, Uuid topicId) {
     if (follow) {
       return NO_END;

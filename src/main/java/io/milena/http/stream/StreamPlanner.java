@@ -28,18 +28,18 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.resource.ResourceType;
 
-/** Makes a plan of a request for a stream: which partitions, and from where to where in each. */
+/** Resolves a stream request to a plan: the partitions, and the start and end offset of each. */
 final class StreamPlanner {
 
   private static final String COMMITTED = "committed";
 
-  /** One stream reads no more partitions than this. */
+  /** The maximum number of partitions per stream. */
   private static final int PARTITIONS_MAX = 10_000;
 
-  /** The least that coordinators allow, unless they are told otherwise. */
+  /** The coordinators' default minimum session timeout. */
   private static final int SESSION_TIMEOUT_MS_MIN = 6_000;
 
-  /** How long a reader that comes again may wait for a leader to check its position. */
+  /** How long a reconnecting reader waits for a leader to validate its position. */
   private static final Duration LEADER_WAIT = Duration.ofSeconds(5);
 
   private final StreamContext context;
@@ -51,9 +51,9 @@ final class StreamPlanner {
   }
 
   /**
-   * The plan.
+   * Creates the plan.
    *
-   * @return fails with 400 for what the request should not say, with 404 for a topic there is not
+   * @return the plan; fails with 400 for an invalid request or 404 for an unknown topic
    */
   CompletionStage<StreamPlan> plan(Exchange exchange) {
     return Decoding.of(exchange, decoder)
@@ -68,13 +68,12 @@ final class StreamPlanner {
     String group =
         exchange
             .query("group")
-            .orElseThrow(() -> HttpFailure.badRequest("from=committed: say by which group"));
+            .orElseThrow(
+                () -> HttpFailure.badRequest("from=committed requires the parameter group"));
     return new Groups(exchange.apis()).committed(group, null);
   }
 
-  /**
-   * @param committed where partitions begin that {@code from} says nothing of
-   */
+  /** Creates the plan. {@code committed} has the start offsets for {@code from=committed}. */
   private CompletionStage<StreamPlan> plan(
       Exchange exchange, Decoding decoding, Map<TopicPartition, Groups.Committed> committed) {
     TopicSelection topics = TopicSelection.parse(exchange.queryAll("topics"));
@@ -89,8 +88,7 @@ final class StreamPlanner {
     ReadQuery query = ReadQuery.of(exchange);
     if (!group.isEmpty() && !query.partitions().isEmpty()) {
       throw HttpFailure.badRequest(
-          "a group says which partitions its members read: leave out partition, or say"
-              + " share=false");
+          "a group assigns the partitions of its members: omit partition, or specify share=false");
     }
     if (!topics.isOpen()) {
       query.requirePartitionsIn(there);
@@ -106,7 +104,7 @@ final class StreamPlanner {
                     ? new StartOffset.Earliest()
                     : StartOffset.parse(text, context.node().clock().wallClockMs()))
             .orElse(new StartOffset.Latest());
-    // A partition that has come while a reader was away begins with its first record.
+    // A partition created while the reader was disconnected is read from its first record.
     StartOffset otherwise = resumes ? new StartOffset.Earliest() : from;
     Map<TopicPartition, Long> begin = new HashMap<>();
     List<TopicPartition> doubtful = new ArrayList<>();
@@ -184,8 +182,9 @@ final class StreamPlanner {
   }
 
   /**
-   * Partitions that end before a reader's position in them: what it had read is gone. Only a leader
-   * can tell, as this node may be behind; while there is none, positions are taken as they are.
+   * Returns the partitions that end before the reader's position, which means that the records it
+   * read are gone. This requires the leader, because this node may lag. Without a leader, the
+   * positions are accepted.
    */
   private static CompletionStage<List<TopicPartition>> pastTheEnd(
       PartitionOffsets offsets,
@@ -206,10 +205,7 @@ final class StreamPlanner {
                 .toList());
   }
 
-  /**
-   * Whether the offset lies behind the end that this node knows: only the leader knows how far a
-   * partition goes.
-   */
+  /** Returns whether the offset is beyond the local end offset, so the leader must be queried. */
   private static boolean isBehind(LocalFeed feed, StartOffset from) {
     return from instanceof StartOffset.At(long offset) && offset > feed.end(false);
   }

@@ -10,7 +10,7 @@ import java.util.function.Supplier;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
-/** Records as the body of an answer. */
+/** Encodes records as the text body of a response. */
 final class TextEncoder implements Encoder<ByteString> {
 
   private final Framing framing;
@@ -44,7 +44,7 @@ final class TextEncoder implements Encoder<ByteString> {
   @Override
   public ByteString take() {
     ByteString taken = ByteString.fromArrayUnsafe(bytes.toByteArray());
-    // Nothing is kept for a stream that has nothing to send.
+    // Drop the buffer, so that an idle stream holds no memory.
     bytes = new ByteArrayOutputStream(0);
     return taken;
   }

@@ -16,14 +16,12 @@ import org.apache.kafka.common.resource.ResourceType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The topics of a stream: some by name, others by patterns in which {@code *} stands for any
- * characters. Patterns match topics that are created later, and never internal ones.
+ * The topics of a stream, selected by name or by patterns in which {@code *} matches any
+ * characters. Patterns also match topics that are created later, but never internal topics.
  */
 record TopicSelection(Set<String> names, List<Pattern> patterns) {
 
-  /**
-   * @param lists each with names and patterns between commas
-   */
+  /** Parses comma-separated lists of names and patterns. */
   static TopicSelection parse(List<String> lists) {
     Set<String> names = new TreeSet<>();
     List<Pattern> patterns = new ArrayList<>();
@@ -40,12 +38,12 @@ record TopicSelection(Set<String> names, List<Pattern> patterns) {
     }
     if (names.isEmpty() && patterns.isEmpty()) {
       throw HttpFailure.badRequest(
-          "say which topics: ?topics=orders,users or ?topics=orders.* for all that match");
+          "specify the topics: ?topics=orders,users or ?topics=orders.* for all that match");
     }
     return new TopicSelection(names, patterns);
   }
 
-  /** Every topic named must be there for the client to read; patterns may match nothing yet. */
+  /** Checks that every named topic exists and is readable. Patterns need not match anything yet. */
   void check(MetadataImage image, Client client) {
     for (String name : names) {
       client.require(AclOperation.READ, ResourceType.TOPIC, name);
@@ -55,7 +53,7 @@ record TopicSelection(Set<String> names, List<Pattern> patterns) {
     }
   }
 
-  /** A topic named that is there, and that the client may not read any more; null for none. */
+  /** Returns a named topic that exists but that the client may no longer read, or null. */
   @Nullable String refused(MetadataImage image, Client client) {
     return names.stream()
         .filter(name -> image.topic(name) != null && !mayRead(client, name))
@@ -73,7 +71,7 @@ record TopicSelection(Set<String> names, List<Pattern> patterns) {
             && patterns.stream().anyMatch(pattern -> pattern.matcher(topic.name()).matches()));
   }
 
-  /** Those that there are for the client to read. */
+  /** Returns the selected topics that exist and that the client may read. */
   List<TopicImage> in(MetadataImage image, Client client) {
     return (isOpen()
             ? image.topicsByName().values().stream().filter(this::matches)
@@ -82,7 +80,7 @@ record TopicSelection(Set<String> names, List<Pattern> patterns) {
         .toList();
   }
 
-  /** Whether topics that do not exist yet may come to belong to it. */
+  /** Returns whether topics that are created later can match. */
   boolean isOpen() {
     return !patterns.isEmpty();
   }

@@ -13,7 +13,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.pcollections.HashTreePSet;
 import org.pcollections.PSet;
 
-/** Tells streams that topics were created, deleted or extended, or who may read them. */
+/** Notifies streams when topics are created, deleted or expanded, or when ACLs change. */
 final class TopicWatch implements MetadataService.MetadataListener {
 
   private static final long PERMISSION_POLL_S = 10;
@@ -25,6 +25,8 @@ final class TopicWatch implements MetadataService.MetadataListener {
   private PSet<Acl> acls = HashTreePSet.empty();
 
   /**
+   * Creates a watch.
+   *
    * @param pollsPermissions whether permissions can change without a metadata change, as those of a
    *     custom authorizer do
    */
@@ -55,7 +57,7 @@ final class TopicWatch implements MetadataService.MetadataListener {
   }
 
   @Override
-  @SuppressWarnings("ReferenceEquality") // The same object as long as none was added or removed.
+  @SuppressWarnings("ReferenceEquality") // The set is the same instance until an ACL changes.
   public void onImage(MetadataDelta delta, MetadataImage image) {
     boolean haveRightsChanged = image.security().acls() != acls;
     acls = image.security().acls();

@@ -7,8 +7,8 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Wakes the streams that wait for a partition. However many they are, the partition's actor pays
- * for one task handed over; the streams are told from there.
+ * Wakes the streams that wait for a local partition. The partition's actor submits only one task,
+ * regardless of the number of streams, and that task notifies them.
  */
 public final class ViewHub {
 
@@ -19,7 +19,7 @@ public final class ViewHub {
     this.executor = executor;
   }
 
-  /** Runs a waker after every new view of a replica, until it is removed. It must be quick. */
+  /** Registers a callback that runs after every new view of a replica. It must return quickly. */
   public void add(Replica replica, Runnable waker) {
     channels.compute(
         replica,
@@ -47,7 +47,7 @@ public final class ViewHub {
         });
   }
 
-  /** Partitions that streams wait for. */
+  /** Returns the number of partitions that streams are waiting for. */
   int size() {
     return channels.size();
   }
@@ -57,7 +57,7 @@ public final class ViewHub {
     private final Set<Runnable> wakers = ConcurrentHashMap.newKeySet();
     private final AtomicBoolean handedOver = new AtomicBoolean();
 
-    /** On the thread of the partition's actor. */
+    /** Runs on the thread of the partition's actor. */
     @Override
     public void run() {
       if (handedOver.compareAndSet(false, true)) {
@@ -66,7 +66,7 @@ public final class ViewHub {
     }
 
     private void tell() {
-      // First: what is published from now on has to be told again.
+      // Reset first, so that a view published from now on notifies again.
       handedOver.set(false);
       wakers.forEach(Runnable::run);
     }

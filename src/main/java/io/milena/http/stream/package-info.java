@@ -1,6 +1,6 @@
 /**
- * Topics as streams: Server-Sent Events, NDJSON or WebSocket, from a source whose demand reaches
- * down to the log.
+ * Streams topics as Server-Sent Events, NDJSON or WebSocket messages, with backpressure all the way
+ * to the log.
  */
 @NullMarked
 package io.milena.http.stream;

@@ -6,12 +6,12 @@ import java.nio.CharBuffer;
 import java.nio.charset.StandardCharsets;
 
 /**
- * What a server ends a WebSocket with (RFC 6455, section 5.5.1). Akka HTTP closes with codes of its
- * own only, and without a reason.
+ * Builds WebSocket Close frames (RFC 6455, section 5.5.1). Akka HTTP only closes with its own
+ * status codes and without a reason.
  */
 public final class ClosingFrame {
 
-  /** What Akka HTTP sends when there are no more messages. */
+  /** The frame that Akka HTTP sends when the message stream completes. */
   static final ByteString PLAIN = of(1000, "");
 
   private static final int REASON_BYTES_MAX = 123;
@@ -19,14 +19,14 @@ public final class ClosingFrame {
   private ClosingFrame() {}
 
   /**
-   * The frame.
+   * Returns a Close frame.
    *
-   * @param code 1000 to 4999; from 4000 on they are a server's own
-   * @param reason as much of it as there is room for: 123 bytes
+   * @param code the status code, 1000 to 4999; codes from 4000 are application-defined
+   * @param reason the reason, truncated to 123 bytes
    */
   public static ByteString of(int code, String reason) {
     ByteBuffer text = ByteBuffer.allocate(REASON_BYTES_MAX);
-    // Stops before a character that has no room.
+    // The encoder stops before a character that does not fit.
     StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(reason), text, true);
     text.flip();
     return ByteString.fromArray(

@@ -15,10 +15,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends an answer without an end on a connection that has been handed over: its head, then each
- * element as a chunk. Takes the next element only when the socket has taken the one before. Nothing
- * is expected of the peer any more: what it sends is dropped, and when it closes its half it is
- * gone.
+ * Sends a streaming response on a connection that has been handed over: first the headers, then
+ * each element as a chunk. It pulls the next element only after the socket has accepted the
+ * previous one. Input from the peer is discarded, and a half-close is treated as a disconnect.
  */
 public final class EndlessSink extends GraphStage<SinkShape<ByteString>> {
 
@@ -31,7 +30,7 @@ public final class EndlessSink extends GraphStage<SinkShape<ByteString>> {
   private final Inlet<ByteString> in = Inlet.create("Endless.in");
 
   /**
-   * @param head the status line and the headers, which say that chunks follow
+   * Creates a sink. {@code head} is the status line and headers, which declare chunked encoding.
    */
   public EndlessSink(HttpSocket socket, byte[] head) {
     this.socket = socket;
@@ -77,7 +76,7 @@ public final class EndlessSink extends GraphStage<SinkShape<ByteString>> {
 
             @Override
             public void onUpstreamFailure(Throwable failure) {
-              LOG.debug("a stream to {} fails: {}", socket.peer(), failure.toString());
+              LOG.debug("Stream to {} failed: {}", socket.peer(), failure.toString());
               completeStage();
             }
           });
@@ -93,7 +92,7 @@ public final class EndlessSink extends GraphStage<SinkShape<ByteString>> {
       AsyncCallback<HttpSocket.Signal> signals = createAsyncCallback(this::on);
       socket.listen(signals::invoke);
       send(ByteBuffer.wrap(head));
-      head = END_OF_CHUNK; // Sent once; streams are many.
+      head = END_OF_CHUNK; // Release the headers, since there can be many streams.
       drop();
     }
 
@@ -131,12 +130,12 @@ public final class EndlessSink extends GraphStage<SinkShape<ByteString>> {
           pull(in);
         }
       } catch (IOException gone) {
-        LOG.debug("HTTP connection from {} ends: {}", socket.peer(), gone.toString());
+        LOG.debug("HTTP connection from {} closed: {}", socket.peer(), gone.toString());
         completeStage();
       }
     }
 
-    /** The stream has ended after all. */
+    /** Sends the last chunk when the stream completes. */
     private void finish() {
       finishing = true;
       send(ByteBuffer.wrap(LAST_CHUNK));

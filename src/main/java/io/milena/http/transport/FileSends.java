@@ -6,14 +6,14 @@ import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The file regions that answers on one connection consist of. Akka HTTP knows bodies as byte
- * strings only; so a region stands in the body as a placeholder of the same length, which comes out
- * of Akka's layer as the same object, and is then sent from the page cache instead. A placeholder
- * shares one array of zeros and costs a few bytes a megabyte.
+ * The file regions in the responses of one connection. Akka HTTP only supports byte strings as
+ * bodies, so a region is represented by a placeholder of the same length. The placeholder passes
+ * through Akka's layer as the same object, and the region is then sent from the page cache in its
+ * place. Placeholders share one array of zeros and cost a few bytes per megabyte.
  *
- * <p>Answers leave a connection in order, so regions are claimed in the order they were promised;
- * one that was promised and never claimed (its answer was dropped) goes with the next claim. At
- * most {@value #PENDING_MAX} wait.
+ * <p>Responses are sent in order, so regions are claimed in the order in which they were
+ * registered. A region that is never claimed, because its response was dropped, is discarded by the
+ * next claim. At most {@value #PENDING_MAX} regions can be pending.
  */
 public final class FileSends {
 
@@ -25,20 +25,20 @@ public final class FileSends {
 
   private record Promised(ByteString placeholder, FileRegion region) {}
 
-  /** The placeholder to put into the body of an answer on this connection, exactly once. */
+  /** Registers a region and returns its placeholder, to be used exactly once on this connection. */
   public ByteString promise(FileRegion region) {
     ByteString placeholder = placeholder(region.sizeInBytes());
     synchronized (promised) {
       if (promised.size() == PENDING_MAX) {
-        throw new IllegalStateException(PENDING_MAX + " file regions wait to be sent already");
+        throw new IllegalStateException(PENDING_MAX + " file regions are already pending");
       }
       promised.add(new Promised(placeholder, region));
     }
     return placeholder;
   }
 
-  /** The region that these bytes stand for, or null when they are what they are. */
-  @SuppressWarnings("ReferenceEquality") // A placeholder is itself and no other zeros.
+  /** Returns the region that the bytes represent, or null if they are not a placeholder. */
+  @SuppressWarnings("ReferenceEquality") // Placeholders are matched by identity.
   @Nullable FileRegion claim(ByteString bytes) {
     synchronized (promised) {
       boolean known = promised.stream().anyMatch(each -> each.placeholder() == bytes);

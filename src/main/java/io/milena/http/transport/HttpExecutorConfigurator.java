@@ -12,20 +12,23 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The executor of the HTTP dispatcher. What one of its threads hands over while it has nothing else
- * to do afterwards is done by the same thread next, so that a request goes from its bytes to its
- * answer without waking another thread; and the threads carry the replica actors they talk to, as
- * network loops do. Everything else goes through one queue, unbounded like the mailboxes that it
- * holds: each of them is in it once. The pool grows while its threads block on a slow disk.
+ * Configures the executor of the HTTP dispatcher. The first task that a worker submits runs next on
+ * the same thread, so a request can go from its bytes to its response without waking another
+ * thread. Like network loops, workers also run the replica actors that they send messages to. All
+ * other tasks go through one queue, which is unbounded but holds each mailbox at most once. The
+ * pool grows while its threads are blocked on a slow disk.
  *
- * <p>Configuration: {@code threads-min}, and {@code threads-per-core} where that is more.
+ * <p>The base size is {@code threads-min} or {@code threads-per-core} times the number of cores,
+ * whichever is larger.
  */
 public final class HttpExecutorConfigurator extends ExecutorServiceConfigurator {
 
-  /** So often a thread takes what it has handed to itself before it looks at the queue again. */
+  /**
+   * The maximum number of consecutive self-submitted tasks before a worker returns to the queue.
+   */
   private static final int STRAIGHT_MAX = 64;
 
-  /** Deep enough for Akka HTTP to parse all the requests of one piece: see {@link SocketStage}. */
+  /** Large enough for Akka HTTP to parse all requests in one piece; see {@link SocketStage}. */
   private static final long STACK_BYTES = 4 << 20;
 
   private final int threads;
@@ -60,7 +63,7 @@ public final class HttpExecutorConfigurator extends ExecutorServiceConfigurator 
 
     @Override
     public boolean carry(Runnable task) {
-      // The replica may block on its disk, and the task that was to follow must not wait for that.
+      // The replica may block on its disk, which must not delay this worker's next task.
       Runnable following = next;
       if (following != null && !pool.isShutdown()) {
         next = null;
@@ -111,7 +114,7 @@ public final class HttpExecutorConfigurator extends ExecutorServiceConfigurator 
       super.afterExecute(done, thrown);
     }
 
-    /** A failure is that task's own, and goes where one of any other thread goes. */
+    /** Runs a task and passes any failure to the thread's uncaught exception handler. */
     private static void run(Runnable task) {
       try {
         task.run();

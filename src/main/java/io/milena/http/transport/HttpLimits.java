@@ -3,17 +3,17 @@ package io.milena.http.transport;
 import java.time.Duration;
 
 /**
- * How long and how many: what keeps slow, dead and many clients from costing more than they should.
+ * The limits that bound the cost of slow, dead or numerous clients.
  *
- * @param connectionsMax connections open at a time; one more is closed as soon as it is accepted
- * @param headTimeout from the first byte of a request to the end of its headers
- * @param idleTimeout without a byte in either direction
- * @param stallTimeout for a client that does not read what is being sent to it
+ * @param connectionsMax the maximum number of open connections; further ones are closed on accept
+ * @param headTimeout the maximum time from the first byte of a request to the end of its headers
+ * @param idleTimeout the maximum time without traffic in either direction
+ * @param stallTimeout the maximum time for which a client may not read pending data
  */
 public record HttpLimits(
     int connectionsMax, Duration headTimeout, Duration idleTimeout, Duration stallTimeout) {
 
-  /** What a node has unless told otherwise. */
+  /** The default limits. */
   public static final HttpLimits DEFAULT =
       new HttpLimits(
           20_000, Duration.ofSeconds(15), Duration.ofSeconds(75), Duration.ofMinutes(10));

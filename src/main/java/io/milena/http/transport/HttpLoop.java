@@ -23,8 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The one thread of the HTTP port: accepts, says which sockets are ready, and once a second looks
- * for those whose time is up. It moves no bytes; the stages of the connections do.
+ * The selector thread of the HTTP port. It accepts connections, signals socket readiness and
+ * periodically checks for timeouts. The stages of the connections do all reading and writing.
  */
 public final class HttpLoop {
 
@@ -33,11 +33,12 @@ public final class HttpLoop {
   private static final long LOOK_INTERVAL_MS = 500;
   private static final Duration STOP_GRACE = Duration.ofMillis(500);
 
-  /** For so long any number of connections may be without a login: a burst of clients is served. */
+  /** The grace period before unauthenticated connections are limited, which allows for bursts. */
   private static final Duration STRANGERS_TIME = Duration.ofSeconds(5);
 
   /**
-   * Enough to keep all processors busy. With 64, 5,000 new streams took half as much memory again.
+   * The limit on concurrent connection setups, enough to keep all processors busy. With 64, opening
+   * 5,000 streams took 50% more memory.
    */
   private static final int BEGINNING_MAX = 4;
 
@@ -55,7 +56,7 @@ public final class HttpLoop {
   private final HttpTraffic traffic = new HttpTraffic();
   private final Thread thread;
 
-  /** Connections whose first bytes are there, the newest first. */
+  /** The connections that have received their first bytes and await setup, newest first. */
   private final ArrayDeque<HttpSocket> waiting = new ArrayDeque<>();
 
   private final AtomicInteger beginning = new AtomicInteger();
@@ -63,10 +64,10 @@ public final class HttpLoop {
 
   private volatile int connections;
 
-  /** The listener, while it accepts nobody because that has just failed; else null. */
+  /** The listener's key while accepting is paused after a failure, otherwise null. */
   private @Nullable SelectionKey paused;
 
-  /** Accepting has failed, which has been said. */
+  /** Whether the current accept failure has been logged. */
   private boolean isFailing;
 
   private volatile boolean stopping;
@@ -95,12 +96,12 @@ public final class HttpLoop {
   }
 
   /**
-   * Takes a socket over; {@link #start} has it accept.
+   * Creates a loop that takes over a socket. Call {@link #start} to accept connections.
    *
-   * @param tls encrypts the connections; null where they are not encrypted
-   * @param log is told of those whose handshake fails
+   * @param tls the TLS context, or null for plaintext
+   * @param log the log for failed handshakes
    * @param executor serves the connections
-   * @param begin takes a connection whose first bytes have come; run by the executor
+   * @param begin sets up a connection whose first bytes have arrived; runs on the executor
    */
   public static HttpLoop on(
       ListeningSocket socket,
@@ -125,22 +126,22 @@ public final class HttpLoop {
     }
   }
 
-  /** Begins to accept. */
+  /** Starts accepting connections. */
   public void start() {
     thread.start();
   }
 
-  /** Connections that are open now. */
+  /** Returns the number of open connections. */
   public int connections() {
     return connections;
   }
 
-  /** What came and went on its connections. */
+  /** Returns the traffic counters. */
   public HttpTraffic traffic() {
     return traffic;
   }
 
-  /** Stops listening, gives connections half a second, ends them, and waits for the end. */
+  /** Stops listening, closes connections after half a second, and waits for the thread to exit. */
   public void stop() {
     stopping = true;
     selector.wakeup();
@@ -155,7 +156,7 @@ public final class HttpLoop {
     try {
       long lookedAt = clock.monotonicNanos();
       while (!stopping) {
-        // Nobody connected: nothing to look for, and no reason to wake up.
+        // Without connections there are no timeouts to check, so block indefinitely.
         if (connections == 0 && paused == null) {
           selector.select(this::ready);
         } else {
@@ -172,7 +173,7 @@ public final class HttpLoop {
       }
       end();
     } catch (IOException failure) {
-      LOG.error("the HTTP port has failed and serves no longer", failure);
+      LOG.error("The HTTP port has failed and is no longer serving requests", failure);
     } finally {
       closeAll();
     }
@@ -204,9 +205,9 @@ public final class HttpLoop {
   }
 
   /**
-   * What serves a connection costs memory until its first request is answered, or taken over by a
-   * stream. So where thousands come together each begins behind what is under way, not all at once;
-   * the newest first, as one that only asks whether the node lives would else wait for all of them.
+   * Sets up waiting connections a few at a time, because each uses extra memory until its first
+   * request completes or becomes a stream. The newest comes first, so that a health probe does not
+   * wait for a burst of thousands of connections.
    */
   private void beginWaiting() {
     do {
@@ -216,7 +217,7 @@ public final class HttpLoop {
         executor.execute(() -> begin(socket));
       }
       isAnyWaiting = !waiting.isEmpty();
-      // One that has ended meanwhile may have seen nobody waiting.
+      // A setup that finished in the meantime may have missed the flag.
     } while (isAnyWaiting && beginning.get() < BEGINNING_MAX);
   }
 
@@ -251,7 +252,7 @@ public final class HttpLoop {
     }
   }
 
-  /** Whoever connects waits for the next look: it would only fail again and again. */
+  /** Pauses accepting until the next periodic check, since an immediate retry would fail again. */
   private void pause(SelectionKey key, IOException failure) {
     key.interestOps(0);
     paused = key;
@@ -259,7 +260,7 @@ public final class HttpLoop {
       isFailing = true;
       Shortage shortage = Shortage.of(failure);
       LOG.warn(
-          "connections to the HTTP port cannot be accepted, which is tried again: {}",
+          "Failed to accept connections on the HTTP port, will retry: {}",
           shortage == null ? failure.toString() : shortage.remedy());
     }
   }
@@ -276,7 +277,7 @@ public final class HttpLoop {
     @Nullable HttpSocket socket = null;
     try {
       if (selector.keys().size() > limits.connectionsMax() || !files.hasRoomForConnection()) {
-        LOG.debug("{} HTTP connections are open: one more is refused", connections);
+        LOG.debug("Rejected an HTTP connection because {} are already open", connections);
         return;
       }
       channel.configureBlocking(false);
@@ -286,7 +287,7 @@ public final class HttpLoop {
       key.attach(socket);
       count(selector.keys().size() - 1);
     } catch (IOException | RuntimeException failure) {
-      LOG.debug("a connection to the HTTP port was gone at once: {}", failure.toString());
+      LOG.debug("Failed to set up an HTTP connection: {}", failure.toString());
       socket = null;
     } finally {
       if (socket == null) {
@@ -296,17 +297,18 @@ public final class HttpLoop {
   }
 
   private void look(long now) {
-    // Who only keeps connections open must leave room for users, and files for the Kafka listeners.
+    // Unauthenticated connections must leave capacity for users, and file descriptors for the Kafka
+    // listeners.
     int strangersLeft = Math.min(limits.connectionsMax(), files.connectionsMax()) / 4;
     for (SelectionKey key : selector.keys()) {
       if (key.attachment() instanceof HttpSocket socket) {
         socket.tryAgain(now);
         String reason =
             socket.isStrangerSince(now - STRANGERS_TIME.toNanos()) && strangersLeft-- <= 0
-                ? "too many have not logged in"
+                ? "too many unauthenticated connections"
                 : socket.expired(now);
         if (reason != null) {
-          LOG.debug("HTTP connection from {} is closed: {}", socket.peer(), reason);
+          LOG.debug("Closing HTTP connection from {}: {}", socket.peer(), reason);
           socket.signal(HttpSocket.Signal.EXPIRED);
         }
       }
@@ -348,7 +350,7 @@ public final class HttpLoop {
       }
       selector.close();
     } catch (IOException failure) {
-      LOG.debug("closing the HTTP port: {}", failure.toString());
+      LOG.debug("Failed to close the HTTP port: {}", failure.toString());
     }
     count(0);
   }

@@ -10,33 +10,34 @@ import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The node's client quotas, as they hold at the HTTP port: what a user does here and at the Kafka
- * listeners counts together. Any thread.
+ * Applies the node's client quotas to the HTTP port. A user's HTTP and Kafka traffic count against
+ * the same quota. This class is thread-safe.
  *
- * @param waits is told when somebody has to wait, and for how many milliseconds
+ * @param waits receives the type and duration in milliseconds of each throttle
  */
 public record HttpQuotas(QuotaManager manager, Clock clock, ObjIntConsumer<QuotaType> waits) {
 
-  /** The client id of everybody who comes by HTTP. */
+  /** The client ID of all HTTP clients. */
   public static final String CLIENT_ID = "milena-http";
 
-  /** Counts bytes of records that a user has sent or got. */
+  /** Records the bytes of records that a user has produced or consumed. */
   public void count(String user, QuotaType type, long bytes) {
     if (manager.isLimited()) {
       var _ = told(type, usage(null, user).borrow(type, bytes, nowMs()));
     }
   }
 
-  /** For how many milliseconds more a user has to wait for what was counted. */
+  /** Returns the user's remaining throttle time in milliseconds. */
   public long debtMs(String user, QuotaType type) {
     return manager.isLimited() ? usage(null, user).debtMs(type, nowMs()) : 0;
   }
 
   /**
-   * Counts partitions that a user is about to create or delete (KIP-599).
+   * Records partitions that a user is about to create or delete (KIP-599).
    *
-   * @param isStrict whether they are refused, and not counted, where the user has to wait
-   * @return false if they are refused
+   * @param isStrict whether to reject the mutations, without recording them, if the user is
+   *     throttled
+   * @return false if they are rejected
    */
   public boolean admitsMutations(String user, int partitions, boolean isStrict) {
     int waitMs =
@@ -44,7 +45,7 @@ public record HttpQuotas(QuotaManager manager, Clock clock, ObjIntConsumer<Quota
     return !isStrict || told(QuotaType.CONTROLLER_MUTATION_RATE, waitMs) == 0;
   }
 
-  /** Counts a new connection (KIP-612); false where its address has opened too many. */
+  /** Records a new connection (KIP-612). Returns false if its address exceeds the quota. */
   boolean admitsConnection(InetAddress address) {
     return !manager.isLimited()
         || told(QuotaType.CONNECTION_CREATION_RATE, manager.connected(address, 0, nowMs())) == 0;
@@ -58,7 +59,7 @@ public record HttpQuotas(QuotaManager manager, Clock clock, ObjIntConsumer<Quota
     return TimeUnit.NANOSECONDS.toMillis(clock.monotonicNanos());
   }
 
-  /** Has a wait show in the metrics, and returns it. */
+  /** Reports a throttle time to the metrics and returns it. */
   int told(QuotaType type, int waitMs) {
     if (waitMs > 0) {
       waits.accept(type, waitMs);

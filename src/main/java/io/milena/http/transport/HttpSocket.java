@@ -31,20 +31,20 @@ import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One accepted connection. The stage that owns it reads and writes without blocking and asks to be
- * told when it can go on; the loop tells it, and of deadlines that have passed.
+ * An accepted connection. The stage that owns it does non-blocking reads and writes, and the loop
+ * signals the stage when the socket is ready or a deadline has passed.
  */
 public final class HttpSocket {
 
-  /** What the loop tells the stage. */
+  /** The events that are signaled to the stage. */
   enum Signal {
     READABLE,
     WRITABLE,
     /** A deadline has passed, or the port is being closed. */
     EXPIRED,
-    /** Another stage is to send on this connection, once what is being sent has been sent. */
+    /** Another stage takes over the connection after the current write. */
     HANDED_OVER,
-    /** The connection is to end with some last bytes. */
+    /** The connection must close after sending its final bytes. */
     ENDING
   }
 
@@ -53,13 +53,15 @@ public final class HttpSocket {
   private static final int READ_BYTES = 128 * 1024;
   private static final byte[] NOTHING = {};
 
-  /** Records that are encrypted at once: the memory of a connection whose peer does not read. */
+  /**
+   * The number of TLS records encrypted at once, which bounds the memory of a stalled connection.
+   */
   private static final int TLS_RECORDS = 2;
 
   private static final ThreadLocal<TlsBuffers> TLS_BUFFERS =
       ThreadLocal.withInitial(() -> new TlsBuffers(TLS_RECORDS));
 
-  /** Without a budget: what a connection holds is bounded, and so is their number. */
+  /** The pool needs no limit, because both connections and their buffers are bounded. */
   private static final BufferPool TLS_POOL = new BufferPool(Long.MAX_VALUE);
 
   private static final byte[] SPEAK_TLS =
@@ -72,10 +74,10 @@ public final class HttpSocket {
       """
           .getBytes(StandardCharsets.US_ASCII);
 
-  /** For what a peer still sends after its answer, so that it sees the answer, not a reset. */
+  /** How long input is drained after the response, so that the peer sees it instead of a reset. */
   private static final Duration LINGERING = Duration.ofSeconds(2);
 
-  /** A thread's, not a connection's: an idle connection has none. */
+  /** One buffer per thread, so that idle connections hold none. */
   private static final ThreadLocal<ByteBuffer> READ_BUFFER =
       ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(READ_BYTES));
 
@@ -89,7 +91,7 @@ public final class HttpSocket {
   private final boolean isBeyondQuota;
   private final FileSends files = new FileSends();
 
-  /** Its bytes; the same object as {@link #tls} where that is not null. */
+  /** The byte transport, which is {@link #tls} if that is not null. */
   private final Transport transport;
 
   private final @Nullable TlsTransport tls;
@@ -97,7 +99,7 @@ public final class HttpSocket {
 
   private volatile @Nullable SSLSession session;
 
-  /** When it was accepted, until it is {@link #admitted}. */
+  /** The time at which the connection was accepted, until it is {@link #admitted}. */
   private volatile long strangerSince;
 
   private volatile boolean begun;
@@ -118,17 +120,17 @@ public final class HttpSocket {
 
   private volatile long streamEndsAt = NEVER;
 
-  /** Of the records that the current request brings, and of those that it is given; else null. */
+  /** The throttles for the current request's incoming and outgoing records, or null. */
   private volatile @Nullable Pace incoming;
 
   private volatile @Nullable Pace outgoing;
 
   /**
-   * Whether the current answer is the last: a request that is sent ahead lifts none of its limits.
+   * Whether the current response is the last, so that a pipelined request cannot lift its limits.
    */
   private volatile boolean isLastAnswer;
 
-  /** Whether the stage waits for a quota, and not for the peer. */
+  /** Whether the stage is waiting for a quota instead of the peer. */
   private volatile boolean isHeld;
 
   HttpSocket(
@@ -159,10 +161,9 @@ public final class HttpSocket {
   }
 
   /**
-   * Goes on with the TLS handshake, where there is one.
+   * Continues the TLS handshake, if any.
    *
-   * @return whether the connection can be served; if not, it begins again with what comes next, or
-   *     has ended
+   * @return true if the connection is ready; false if the handshake awaits more I/O or has failed
    */
   boolean handshake(PeerLog log) {
     if (tls == null) {
@@ -183,7 +184,10 @@ public final class HttpSocket {
     } catch (IOException failure) {
       refuse(log, failure);
     } catch (KafkaException unnamed) {
-      refuse(log, new IOException("ssl.principal.mapping.rules do not name it", unnamed));
+      refuse(
+          log,
+          new IOException(
+              "no rule in ssl.principal.mapping.rules matches its certificate", unnamed));
     }
     return false;
   }
@@ -194,22 +198,22 @@ public final class HttpSocket {
   }
 
   private void refuse(PeerLog log, IOException failure) {
-    // Without a message somebody has only looked whether the port is open.
+    // An EOF without a message is only a port probe.
     if (!(failure instanceof EOFException) || failure.getMessage() != null) {
       log.warn(
           peer.getHostString(),
-          "An HTTP client at %s is refused: %s"
+          "Rejected HTTP client at %s: %s"
               .formatted(
                   peer,
                   failure instanceof NoTlsException
-                      ? "it speaks no TLS, as this port does: begin the URL with https://"
+                      ? "it did not use TLS, which this port requires: begin the URL with https://"
                       : TlsFailure.ofClient(failure)));
     }
     try {
       if (failure instanceof NoTlsException) {
         channel.write(ByteBuffer.wrap(SPEAK_TLS));
       }
-      // The peer is to read why before the connection is gone.
+      // Let the peer read the reason before the connection closes.
       channel.shutdownOutput();
       closeWithin(LINGERING);
     } catch (IOException gone) {
@@ -217,19 +221,19 @@ public final class HttpSocket {
     }
   }
 
-  /** Whom the peer's certificate names; {@code User:ANONYMOUS} without one. */
+  /** Returns the principal of the peer's certificate, or {@code User:ANONYMOUS} without one. */
   public KafkaPrincipal principal() {
     return principal;
   }
 
-  /** Its peer has logged in, or asked for something where nobody has to. */
+  /**
+   * Marks the peer as authenticated, or as having sent a request where authentication is optional.
+   */
   public void admitted() {
     strangerSince = NEVER;
   }
 
-  /**
-   * The login of its last request is good for so long: a stream in either direction ends with it.
-   */
+  /** Sets how long the latest request's authentication is valid. Streams end when it expires. */
   public void loginLasts(long timeMs) {
     loginEndsAt =
         timeMs > FOR_EVER.toMillis()
@@ -237,17 +241,15 @@ public final class HttpSocket {
             : clock.monotonicNanos() + TimeUnit.MILLISECONDS.toNanos(timeMs);
   }
 
-  /**
-   * Whether its address has opened more connections than {@code connection_creation_rate} allows.
-   */
+  /** Returns whether the peer's address has exceeded {@code connection_creation_rate}. */
   public boolean isBeyondQuota() {
     return isBeyondQuota;
   }
 
   /**
-   * The answer is a stream of records: it goes at the pace of this user's {@code
-   * consumer_byte_rate}, and ends with the login. With either limit it {@link #isLastAnswer is the
-   * last}.
+   * Marks the response as a record stream, which is throttled by the user's {@code
+   * consumer_byte_rate} and ends when the authentication expires. If either limit applies, it
+   * {@link #isLastAnswer is the last response}.
    */
   public void streamsTo(String user) {
     if (!isLastAnswer) {
@@ -257,15 +259,12 @@ public final class HttpSocket {
     }
   }
 
-  /** Whether the current answer has to close the connection, also where it is a refusal. */
+  /** Returns whether the current response, even an error, must close the connection. */
   public boolean isLastAnswer() {
     return isLastAnswer || isBeyondQuota;
   }
 
-  /**
-   * While the request's body is open, it is read at the pace of this user's {@code
-   * producer_byte_rate}.
-   */
+  /** Throttles reading of the streamed request body by the user's {@code producer_byte_rate}. */
   public void streamsFrom(String user) {
     incoming = new Pace(quotas, QuotaType.PRODUCER_BYTE_RATE, user);
   }
@@ -276,7 +275,7 @@ public final class HttpSocket {
     }
   }
 
-  /** Has a stage that waits for a quota try again. That is no idleness. */
+  /** Wakes a throttled stage so that it retries. Throttled time does not count as idle time. */
   void tryAgain(long now) {
     if (isHeld) {
       isHeld = false;
@@ -301,22 +300,22 @@ public final class HttpSocket {
     return since != NEVER && since - nanos <= 0;
   }
 
-  /** Of the URLs by which it is reached. */
+  /** Returns the URL scheme, {@code http} or {@code https}. */
   public String scheme() {
     return tls == null ? "http" : "https";
   }
 
-  /** Address the connection comes from. */
+  /** Returns the remote address. */
   public InetSocketAddress peer() {
     return peer;
   }
 
-  /** The file regions to be sent on this connection. */
+  /** Returns the pending file regions of this connection. */
   public FileSends files() {
     return files;
   }
 
-  /** The headers of a request are complete: what follows is not a slow head. */
+  /** Marks the headers of a request as complete, which cancels the header timeout. */
   public void headComplete() {
     headSince = NEVER;
     // A proxy sends the requests of many users on one connection.
@@ -328,8 +327,8 @@ public final class HttpSocket {
   }
 
   /**
-   * Says that the body of a request is still coming while its answer is being sent, or that it has
-   * ended: what arrives meanwhile is no slow head either.
+   * Sets whether the request body is still arriving during the response. While it is, incoming data
+   * does not start the header timeout.
    */
   public void bodyOpen(boolean open) {
     bodyOpen = open;
@@ -338,12 +337,12 @@ public final class HttpSocket {
     }
   }
 
-  /** It speaks another protocol from now on: what arrives is no head of a request any more. */
+  /** Marks the connection as upgraded to another protocol, which disables the header timeout. */
   public void upgraded() {
     bodyOpen(true);
   }
 
-  /** The answer has no end: a peer that closes its half is gone, and does not wait for the rest. */
+  /** Marks the response as unbounded. A half-close by the peer then counts as a disconnect. */
   public void endless() {
     endless = true;
     endWithLogin();
@@ -354,10 +353,9 @@ public final class HttpSocket {
   }
 
   /**
-   * For a request that may wait long for its answer: completes when the peer has gone. One that
-   * closes its half while it waits counts as gone, as that is all that is seen of a client that has
-   * given up; its answer is sent all the same. Behind further requests that a peer has sent ahead
-   * its end is not seen.
+   * Returns a future that completes when the peer disconnects, for long-polling requests. A
+   * half-close counts as a disconnect, because it is the only sign of a client that has given up,
+   * but the response is still sent. A disconnect that follows pipelined requests is not detected.
    */
   public CompletableFuture<Void> gone() {
     CompletableFuture<Void> gone = new CompletableFuture<>();
@@ -370,7 +368,7 @@ public final class HttpSocket {
     return gone;
   }
 
-  /** Whether somebody wants to know when the peer goes. */
+  /** Returns whether disconnects must be detected. */
   boolean isWatched() {
     return endless || waiting != null;
   }
@@ -384,8 +382,8 @@ public final class HttpSocket {
   }
 
   /**
-   * Gives the connection to somebody else: who owns it now sends what it is sending, then runs this
-   * instead of closing.
+   * Transfers the connection. The current owner finishes its write, then runs {@code next} instead
+   * of closing.
    */
   public void handOver(Runnable next) {
     successor = next;
@@ -396,7 +394,7 @@ public final class HttpSocket {
     return successor != null;
   }
 
-  /** Has the one go on that the connection was given to; nothing of it is kept here. */
+  /** Starts the new owner of the connection and drops the reference to it. */
   void succeed() {
     Runnable next = successor;
     successor = null;
@@ -406,27 +404,26 @@ public final class HttpSocket {
   }
 
   /**
-   * Ends the connection from this side: sends what is being sent, then these bytes, and nothing of
-   * what was to come.
+   * Closes the connection after the current write and these bytes, discarding any further output.
    */
   public void endWith(ByteString last) {
     lastBytes = last;
     signal(Signal.ENDING);
   }
 
-  /** What is still to be sent at the end, once; null for nothing. */
+  /** Removes and returns the final bytes to send, or null if there are none. */
   @Nullable ByteString takeLast() {
     ByteString last = lastBytes;
     lastBytes = null;
     return last;
   }
 
-  /** Has a WebSocket that comes to its end be closed with this {@link ClosingFrame}. */
+  /** Sets the {@link ClosingFrame} to send when the WebSocket completes. */
   public void closeWith(ByteString frame) {
     closingFrame = frame;
   }
 
-  /** What to send in place of these bytes: the same, but for a closing frame that says nothing. */
+  /** Returns the bytes to send, replacing Akka's default Close frame with the configured one. */
   ByteString inPlaceOf(ByteString bytes) {
     ByteString frame = closingFrame;
     return frame != null && bytes.equals(ClosingFrame.PLAIN) ? frame : bytes;
@@ -445,17 +442,19 @@ public final class HttpSocket {
     }
   }
 
-  /** Whether nothing has come yet, or a handshake waits for more. */
+  /** Returns whether no data has arrived yet or the handshake needs more. */
   boolean isNew() {
     return !begun;
   }
 
-  /** The first bytes have come. */
+  /** Records that the first bytes have arrived. */
   void begins() {
     begun = true;
   }
 
-  /** What there is now: no bytes when there is nothing, null at the end. */
+  /**
+   * Reads the available bytes. Returns an empty array if there are none, or null at end of stream.
+   */
   byte @Nullable [] read() throws IOException {
     if (holdsReading()) {
       isHeld = true;
@@ -476,7 +475,7 @@ public final class HttpSocket {
     return bytes;
   }
 
-  /** Reads what there is and drops it; how many bytes that were, -1 at the end. */
+  /** Reads and discards the available bytes. Returns their number, or -1 at end of stream. */
   int drop() throws IOException {
     int count = transport.read(READ_BUFFER.get().clear());
     if (count > 0) {
@@ -490,7 +489,7 @@ public final class HttpSocket {
     traffic.received(count);
     Pace pace = incoming;
     if (bodyOpen && pace != null) {
-      pace.moved(0); // Records are counted where they are written.
+      pace.moved(0); // Records are counted when they are produced.
     }
   }
 
@@ -520,7 +519,9 @@ public final class HttpSocket {
     return most == 0 ? 0 : sent(region.writeTo(transport, offset, most));
   }
 
-  /** Whether the socket has taken all that was written; if not, it says when it takes more. */
+  /**
+   * Returns whether all output was flushed. If not, a signal follows when the socket is writable.
+   */
   boolean flush() throws IOException {
     if (transport.flush()) {
       stalledSince = NEVER;
@@ -569,7 +570,7 @@ public final class HttpSocket {
     }
   }
 
-  /** Sends the end of the stream; what the peer still sends is read and dropped for a while. */
+  /** Shuts down the output. Further input is read and discarded for a short time. */
   void finish() throws IOException {
     if (tls != null) {
       tls.endOutput();
@@ -578,20 +579,18 @@ public final class HttpSocket {
     closeWithin(LINGERING);
   }
 
-  /** Expires after this time, whatever happens on the connection. */
+  /** Makes the connection expire after the given time, regardless of activity. */
   void closeWithin(Duration time) {
     closeAt = clock.monotonicNanos() + time.toNanos();
   }
 
-  /**
-   * Why the connection has to end now, or null. A stalled one is not idle: it has its own limit.
-   */
+  /** Returns why the connection has expired, or null. A stalled connection has its own timeout. */
   @Nullable String expired(long now) {
     if (closeAt != NEVER && now - closeAt >= 0) {
-      return "its time is up";
+      return "its close deadline has passed";
     }
     if (streamEndsAt != NEVER && now - streamEndsAt >= 0) {
-      return "its login has ended";
+      return "its authentication has expired";
     }
     if (headSince != NEVER && now - headSince > limits.headTimeout().toNanos()) {
       return "the headers of a request took longer than " + limits.headTimeout();
@@ -602,23 +601,23 @@ public final class HttpSocket {
           : null;
     }
     return now - idleSince > limits.idleTimeout().toNanos()
-        ? "nothing came or went for " + limits.idleTimeout()
+        ? "idle for " + limits.idleTimeout()
         : null;
   }
 
-  /** For who owns the connection. */
+  /** Closes the connection. Only its owner may call this. */
   void close() {
     try {
       transport.close();
     } catch (IOException ignored) {
-      // The peer is gone already; there is nothing else to release.
+      // The peer has already disconnected; there is nothing else to release.
     }
     key.cancel();
     key.selector().wakeup();
     peerGone();
   }
 
-  /** Ends it while nobody owns it, or somebody may be about to: what they do with it fails. */
+  /** Closes a connection that has no owner yet. The I/O of any later owner fails. */
   void abandon() {
     if (tls != null) {
       tls.freeEngine();
@@ -626,7 +625,7 @@ public final class HttpSocket {
     try {
       channel.close();
     } catch (IOException ignored) {
-      // The peer is gone already; there is nothing else to release.
+      // The peer has already disconnected; there is nothing else to release.
     }
     key.cancel();
     key.selector().wakeup();

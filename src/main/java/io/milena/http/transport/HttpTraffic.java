@@ -2,7 +2,7 @@ package io.milena.http.transport;
 
 import java.util.concurrent.atomic.LongAdder;
 
-/** Bytes that came and went on all connections, those of files included. */
+/** Counts the bytes received and sent on all connections, including file transfers. */
 public final class HttpTraffic {
 
   private final LongAdder received = new LongAdder();
@@ -16,12 +16,12 @@ public final class HttpTraffic {
     sent.add(bytes);
   }
 
-  /** Bytes that were received since the start. */
+  /** Returns the bytes received since startup. */
   public long received() {
     return received.sum();
   }
 
-  /** Bytes that sockets have taken since the start. */
+  /** Returns the bytes written to sockets since startup. */
   public long sent() {
     return sent.sum();
   }

@@ -11,14 +11,12 @@ import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
 import java.nio.channels.ServerSocketChannel;
 
-/**
- * A socket that listens before there is anything to serve it: who connects waits in its backlog.
- */
+/** A socket that listens before the server is ready. Clients wait in its accept backlog. */
 public final class ListeningSocket implements Closeable {
 
   private static final int BACKLOG = 1024;
 
-  /** So many ports in a row are tried before any will do. */
+  /** The number of consecutive ports to try before falling back to an ephemeral port. */
   private static final int TRIES = 20;
 
   private final ServerSocketChannel channel;
@@ -32,9 +30,9 @@ public final class ListeningSocket implements Closeable {
   }
 
   /**
-   * Listens.
+   * Listens on an address.
    *
-   * @throws IOException when the address cannot be listened on
+   * @throws IOException if the address cannot be bound
    */
   public static ListeningSocket at(InetSocketAddress address) throws IOException {
     Selector selector = Selector.open();
@@ -52,33 +50,33 @@ public final class ListeningSocket implements Closeable {
     }
   }
 
-  /** Listens on this port if it is free, else on one of the next, else on any. */
+  /** Listens on the given port if it is free, otherwise on a following or an ephemeral port. */
   public static ListeningSocket near(InetSocketAddress address) throws IOException {
     for (int port = address.getPort(); port < address.getPort() + TRIES && port <= 0xFFFF; port++) {
       try {
-        // BSD and macOS would let us take the clients of a server that listens on every interface.
+        // On BSD and macOS, our bind could otherwise shadow a server on the wildcard address.
         try (Socket probe = new Socket()) {
           probe.setReuseAddress(true);
           probe.bind(new InetSocketAddress(port));
         }
         return at(new InetSocketAddress(address.getAddress(), port));
       } catch (BindException _) {
-        // Taken.
+        // The port is in use.
       }
     }
     return at(new InetSocketAddress(address.getAddress(), 0));
   }
 
-  /** Where it listens, with the port it got. */
+  /** Returns the bound address, including the actual port. */
   public InetSocketAddress address() {
     return address;
   }
 
-  /** Waits until somebody connects, whom it does not accept; false once it is closed. */
+  /** Waits for a client to connect, without accepting it. Returns false if the socket is closed. */
   public boolean awaitClient() throws IOException {
     try {
       while (selector.select(_ -> {}) == 0) {
-        // Woken for nothing.
+        // Spurious wakeup.
       }
       return true;
     } catch (ClosedSelectorException _) {
@@ -86,7 +84,7 @@ public final class ListeningSocket implements Closeable {
     }
   }
 
-  /** Hands the channel over to who serves it; nobody waits here any more. */
+  /** Hands the channel over to the server, which ends any wait in {@link #awaitClient}. */
   ServerSocketChannel handOver() throws IOException {
     selector.close();
     return channel;

@@ -3,7 +3,7 @@ package io.milena.http.transport;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/** Bytes on their way to a socket, which takes as many at a time as it likes. */
+/** Bytes pending for a non-blocking socket, which may accept only some of them per write. */
 final class Outgoing {
 
   private static final ByteBuffer[] NOTHING = {};
@@ -11,16 +11,16 @@ final class Outgoing {
   private ByteBuffer[] buffers = NOTHING;
   private int next;
 
-  /** The bytes that follow, in place of those before. */
+  /** Replaces the pending bytes. */
   void begin(ByteBuffer... parts) {
     buffers = parts;
     next = 0;
   }
 
   /**
-   * Writes what the socket takes.
+   * Writes as much as the socket accepts.
    *
-   * @return whether all has been written; otherwise the socket says when it takes more
+   * @return whether everything was written; if not, the socket signals when it is writable
    */
   boolean write(HttpSocket socket) throws IOException {
     while (next < buffers.length) {

@@ -4,7 +4,9 @@ import io.milena.quota.ClientUsage;
 import io.milena.quota.QuotaType;
 import org.jspecify.annotations.Nullable;
 
-/** Holds one direction of a connection to a user's quota of bytes. Any thread. */
+/**
+ * Throttles one direction of a connection to a user's byte rate quota. This class is thread-safe.
+ */
 final class Pace {
 
   private final HttpQuotas quotas;
@@ -12,17 +14,17 @@ final class Pace {
   private final String user;
   private volatile @Nullable ClientUsage usage;
 
-  /** Then it has its turn, also where others keep the quota used up. */
+  /** The time at which the connection may proceed, even if others keep the quota exhausted. */
   private volatile long waitsUntilMs = Long.MIN_VALUE;
 
   Pace(HttpQuotas quotas, QuotaType type, String user) {
     this.quotas = quotas;
     this.type = type;
     this.user = user;
-    moved(0); // Other connections may have used it up.
+    moved(0); // Other connections may have exhausted the quota.
   }
 
-  /** The connection has had its turn, with bytes that nobody else counts. */
+  /** Records a transfer. {@code bytes} excludes bytes that are counted elsewhere. */
   void moved(long bytes) {
     if (quotas.manager().isLimited()) {
       long nowMs = quotas.nowMs();
@@ -33,13 +35,13 @@ final class Pace {
     }
   }
 
-  /** Whether the next bytes have to wait, with the quota as it is now. */
+  /** Returns whether the connection is throttled under the current quota. */
   boolean holds() {
     long nowMs = quotas.nowMs();
     return nowMs < waitsUntilMs && usage().debtMs(type, nowMs) > 0;
   }
 
-  /** How many may be sent at once; {@link Integer#MAX_VALUE} without a limit. */
+  /** Returns how many bytes may be sent now, or {@link Integer#MAX_VALUE} without a limit. */
   int bytesMax() {
     if (!quotas.manager().isLimited()) {
       return Integer.MAX_VALUE;

@@ -20,21 +20,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A connection as a flow of bytes: what goes in is sent, what comes out was received. Reads only on
- * demand and takes the next bytes to send only when the socket has taken those before, so a peer
- * that does not read holds one element and nothing else. An element that stands for a file region
- * ({@link FileSends}) is sent with {@code transferTo}.
+ * A connection as a flow of bytes: input elements are sent, and received bytes are emitted. It
+ * reads only on demand and pulls the next element only after the socket has accepted the previous
+ * one, so a peer that does not read holds just one element. A file region placeholder ({@link
+ * FileSends}) is sent with {@code transferTo}.
  */
 public final class SocketStage extends GraphStage<FlowShape<ByteString, ByteString>> {
 
   private static final Logger LOG = LoggerFactory.getLogger(SocketStage.class);
 
-  /** After so many bytes at a stretch of one file, others get their turn. */
+  /** The number of bytes of a file to send before yielding to other connections. */
   private static final int TURN_BYTES = 4 << 20;
 
   /**
-   * So much is passed on at once. Akka HTTP's parser goes from one request to the next by
-   * recursion, and a client may have sent thousands ahead.
+   * The maximum size of an emitted element. Akka HTTP's parser recurses from one request to the
+   * next, and a client may have pipelined thousands.
    */
   private static final int PIECE_BYTES = 16 * 1024;
 
@@ -106,7 +106,7 @@ public final class SocketStage extends GraphStage<FlowShape<ByteString, ByteStri
 
             @Override
             public void onDownstreamFinish(Throwable cause) {
-              // Nothing more is wanted of the peer, yet its answer may still be on the way.
+              // No more input is needed, but the response may still be in flight.
             }
           });
     }
@@ -159,7 +159,7 @@ public final class SocketStage extends GraphStage<FlowShape<ByteString, ByteStri
       try {
         byte[] bytes = socket.read();
         if (bytes != null && bytes.length == 0) {
-          // A busy client is often just about to send: cheaper than to be woken up for it.
+          // A busy client is often about to send, and yielding is cheaper than a wakeup.
           Thread.yield();
           bytes = socket.read();
         }
@@ -191,8 +191,8 @@ public final class SocketStage extends GraphStage<FlowShape<ByteString, ByteStri
     }
 
     /**
-     * Nothing is asked of the peer while an answer is waited for, or has no end; yet it may have
-     * gone. Of one that has closed its half the answer is still sent, if it has an end.
+     * Reads ahead to detect a disconnect while a response is pending or streaming. A finite
+     * response is still sent after a half-close.
      */
     private void watch() {
       if (early != null) {
@@ -249,12 +249,12 @@ public final class SocketStage extends GraphStage<FlowShape<ByteString, ByteStri
           }
         }
       } catch (IOException failure) {
-        LOG.debug("HTTP connection from {} ends: {}", socket.peer(), failure.toString());
+        LOG.debug("HTTP connection from {} closed: {}", socket.peer(), failure.toString());
         completeStage();
       }
     }
 
-    /** Ends, and with it the HTTP layer of the connection; the connection itself goes on. */
+    /** Completes this stage and the HTTP layer, but leaves the connection open. */
     private void handOver() {
       handedOver = true;
       completeStage();
@@ -283,7 +283,7 @@ public final class SocketStage extends GraphStage<FlowShape<ByteString, ByteStri
       }
     }
 
-    /** All is sent: waits for the peer to close, so that it reads its answer first. */
+    /** Waits for the peer to close after everything is sent, so that it can read the response. */
     private void linger() {
       if (lingering) {
         return;

@@ -1,6 +1,6 @@
 /**
- * The sockets of the HTTP port, below Akka HTTP's own layer: one selector thread that says when a
- * socket is ready, and a stage a connection that moves bytes, segment files by {@code transferTo}.
+ * The socket layer below Akka HTTP: one selector thread that signals readiness, and one stage per
+ * connection that transfers bytes, using {@code transferTo} for segment files.
  */
 @NullMarked
 package io.milena.http.transport;

@@ -15,7 +15,7 @@ import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
-/** The deserializers that one reader has chosen for keys and values. Thread-safe. */
+/** The deserializers that one reader has chosen for keys and values. This class is thread-safe. */
 public record Decoding(DataFormat keys, DataFormat values, BySchema bySchema) {
 
   /** Leaves keys and values as they are in the log. */

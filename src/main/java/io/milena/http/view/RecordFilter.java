@@ -22,8 +22,8 @@ import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which records a reader wants: those with one of some keys, if it names any, and with all of some
- * headers, texts and fields. Filters are data, never programs.
+ * Selects the records that have any of the given keys, if there are any, and that match all given
+ * header, text and field conditions. Filters are data, never executable code.
  */
 public final class RecordFilter {
 
@@ -33,7 +33,9 @@ public final class RecordFilter {
   private final List<FieldCondition> fields;
 
   /**
-   * @param name of the header
+   * A header condition.
+   *
+   * @param name the header name
    * @param values the accepted encodings of its value; empty for any value
    */
   private record WantedHeader(String name, List<ByteBuffer> values) {
@@ -68,11 +70,11 @@ public final class RecordFilter {
   }
 
   /**
-   * The filter for what a person sees of records.
+   * Creates a filter that applies to records as they are displayed.
    *
-   * @param query all values of a parameter: {@code key} (as text, or as JSON in any spelling),
-   *     {@code keyBase64}, {@code header}, {@code text} and {@code field}
-   * @throws HttpFailure 400 for one that cannot be read
+   * @param query returns all values of a parameter: {@code key} (text, or JSON in any equivalent
+   *     form), {@code keyBase64}, {@code header}, {@code text} and {@code field}
+   * @throws HttpFailure 400 if a parameter is invalid
    */
   public RecordFilter(Function<String, List<String>> query) {
     query.apply("key").forEach(key -> addSpellings(key, keys));
@@ -89,7 +91,9 @@ public final class RecordFilter {
             .toList();
   }
 
-  /** The key {@code k} is that in the log, or {@code "k"} with quotes where it was sent as JSON. */
+  /**
+   * Adds the encodings of a key: {@code k} also matches {@code "k"}, its form when sent as JSON.
+   */
   private static void addSpellings(String key, List<ByteBuffer> wanted) {
     wanted.addAll(DataFormat.encodings(key));
     try {
@@ -107,7 +111,7 @@ public final class RecordFilter {
         }
       }
     } catch (IOException | InputException _) {
-      // It is no JSON, as most keys.
+      // The key is not JSON, which is the common case.
     }
   }
 
@@ -120,7 +124,7 @@ public final class RecordFilter {
     }
   }
 
-  /** Whether the reader wants a record; what is cheap is asked first. */
+  /** Returns whether a record matches. The cheapest conditions are checked first. */
   public boolean accepts(ShownRecord record) {
     if (!keys.isEmpty() && !hasKey(record)) {
       return false;
@@ -174,7 +178,7 @@ public final class RecordFilter {
     }
   }
 
-  /** In one case, letter by letter: what String does to a letter depends on its neighbours. */
+  /** Folds case per character, because String's case mapping depends on neighboring characters. */
   private static String folded(String text) {
     char[] letters = text.toCharArray();
     for (int i = 0; i < letters.length; i++) {

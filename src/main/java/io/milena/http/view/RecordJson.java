@@ -21,13 +21,13 @@ import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A record as one line of JSON, as {@code milena consume --output json} writes it: bytes that are
- * UTF-8 are text under {@code key} and {@code value}, others Base64 under {@code keyBase64} and
- * {@code valueBase64}.
+ * Writes a record as one line of JSON, like {@code milena consume --output json}. Valid UTF-8 is
+ * written as text in {@code key} and {@code value}, and other data as Base64 in {@code keyBase64}
+ * and {@code valueBase64}.
  *
- * @param positions whether each record has the reader's position after it
- * @param cutBytes longer keys and values are cut, text at a character, and have their whole size
- *     under {@code keySize} and {@code valueSize}
+ * @param positions whether each record includes the reader's position after it
+ * @param cutBytes the size to which keys and values are truncated, text at a character boundary;
+ *     their full size is then reported in {@code keySize} and {@code valueSize}
  */
 public record RecordJson(Values style, boolean positions, int cutBytes) {
 
@@ -35,37 +35,37 @@ public record RecordJson(Values style, boolean positions, int cutBytes) {
 
   /** How values are written. */
   public enum Values {
-    /** As text where they are UTF-8. */
+    /** As text, if they are valid UTF-8. */
     TEXT,
-    /** As what they are where they are JSON as a whole, else as text. */
+    /** As embedded JSON if they are a valid JSON document, otherwise as text. */
     JSON
   }
 
   /**
-   * As the parameters {@code value} and {@code cut} of a request say.
+   * Creates a writer from the query parameters {@code value} and {@code cut}.
    *
-   * @throws HttpFailure 400 for what they cannot be
+   * @throws HttpFailure 400 if a parameter is invalid
    */
   public static RecordJson of(Exchange exchange, boolean positions) {
     Values style =
         switch (exchange.query("value").orElse("text")) {
           case "text" -> Values.TEXT;
           case "json" -> Values.JSON;
-          default -> throw HttpFailure.badRequest("value is text or json");
+          default -> throw HttpFailure.badRequest("value must be text or json");
         };
     return new RecordJson(
         style, positions, (int) exchange.queryLong("cut", Integer.MAX_VALUE, 0, Integer.MAX_VALUE));
   }
 
-  /** A position alone: where the reader begins. */
+  /** Returns a line that contains only the reader's start position. */
   public static byte[] position(String position) {
     return Answers.bytes(Answers.object().put(POSITION, position));
   }
 
   /**
-   * The line, without its end.
+   * Returns the line for a record, without a line terminator.
    *
-   * @param position asked for only if it is wanted
+   * @param position called only if positions are enabled
    * @param transaction "aborted" or "pending"; null if all consumers see the record
    */
   public byte[] write(
@@ -123,13 +123,13 @@ public record RecordJson(Values style, boolean positions, int cutBytes) {
     }
   }
 
-  /** The whole decides whether it is text, so that it is the same with and without the cut. */
+  /** Writes truncated data. The full data determines whether it is text, as without truncation. */
   private void putCut(JsonGenerator json, String field, ByteBuffer whole) throws IOException {
     if (Utf8.decode(whole) == null) {
       json.writeBinaryField(field + "Base64", Utils.toArray(whole, cutBytes));
     } else {
       int end = cutBytes;
-      while ((whole.get(end) & 0b1100_0000) == 0b1000_0000) { // Within a character.
+      while ((whole.get(end) & 0b1100_0000) == 0b1000_0000) { // A UTF-8 continuation byte.
         end--;
       }
       json.writeStringField(field, Utils.utf8(whole, end));

@@ -7,13 +7,13 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
 
-/** A record as a reader is shown it. Key and value are decoded once, and only if looked at. */
+/** A record as displayed to a reader. Its key and value are decoded lazily, at most once. */
 public final class ShownRecord {
 
   /**
    * A key or a value.
    *
-   * @param bytes as in the log, or the text that a deserializer has made of them
+   * @param bytes the stored bytes, or the text produced by a deserializer
    * @param format the deserializer that was applied; null for none
    * @param schema the schema that was applied; null for none
    * @param error why the chosen deserializer could not be applied; null if it could
@@ -24,9 +24,7 @@ public final class ShownRecord {
       @Nullable Schema schema,
       @Nullable String error) {}
 
-  /**
-   * @param type AVRO, PROTOBUF or JSON
-   */
+  /** A schema's ID and its type: AVRO, PROTOBUF or JSON. */
   record Schema(int id, String type) {}
 
   private final Record stored;
@@ -39,7 +37,7 @@ public final class ShownRecord {
     this.decoding = decoding;
   }
 
-  /** As it is in the log. */
+  /** Returns the record as it is stored in the log. */
   Record stored() {
     return stored;
   }

@@ -1,4 +1,4 @@
-/** What readers see of records, in streams and on pages alike: which ones, and as which JSON. */
+/** Filtering, decoding and JSON formatting of records, shared by streams and pages. */
 @NullMarked
 package io.milena.http.view;
 

@@ -67,12 +67,12 @@ class SentTransactionTest {
         "{\"records\": [], \"records\": []}            | two fields records",
         "{\"records\": [{\"topic\": \"a\"}, 1]}        | records[1]: it is no JSON object",
         "{\"records\": [{\"value\": \"a\"}]}           | records[0] has no topic",
-        "{\"records\": [{\"topic\": 1}]}               | records[0]: topic is no text",
+        "{\"records\": [{\"topic\": 1}]}               | records[0]: topic must be a string",
         "{\"records\": [{\"topic\": \"a\", \"offset\": 1}]} | records[0]: Unrecognized field:"
             + " offset",
         "{\"group\": \"g\"}                             | group has no position",
-        "{\"position\": \"a:0=3\"}                      | say which, as group",
-        "{\"group\": \"\", \"position\": \"a:0=3\"}       | say which, as group",
+        "{\"position\": \"a:0=3\"}                      | specify the field group",
+        "{\"group\": \"\", \"position\": \"a:0=3\"}       | specify the field group",
         "{\"group\": \"g\", \"position\": \"a:0=3\", \"member\": \"m\"} | send both or neither"
       })
   void whatCannotBeMeantIsRefused(String body, String why) {
