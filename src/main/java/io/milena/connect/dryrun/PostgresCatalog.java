@@ -34,6 +34,15 @@ final class PostgresCatalog {
         c.relispartition, c.relpersistence = 'p' AS logged,
         ARRAY(SELECT attname::text FROM pg_attribute
           WHERE attrelid = c.oid AND attnum = ANY (k.indkey)) AS key_columns,
+        ARRAY(SELECT attname::text FROM pg_attribute
+          WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped) AS all_columns,
+        ARRAY(SELECT attname::text FROM pg_attribute JOIN pg_index i ON i.indrelid = attrelid
+          WHERE attrelid = c.oid AND c.relreplident = 'i' AND i.indisreplident
+            AND attnum = ANY (i.indkey[0:i.indnkeyatts - 1])) AS identity_columns,
+        ARRAY(SELECT attname::text FROM pg_attribute
+          WHERE attrelid = c.oid AND NOT attisdropped AND attgenerated <> '' AND NOT EXISTS (
+            SELECT FROM pg_publication p WHERE p.pubname = ?
+              AND to_jsonb(p) ->> 'pubgencols' = attgenerated::text)) AS unpublished_columns,
         CASE WHEN c.relreplident = 'f' THEN 'FULL'
           WHEN c.relreplident = 'd' AND k.indrelid IS NOT NULL THEN 'KEY'
           WHEN c.relreplident = 'i' AND EXISTS (
@@ -75,6 +84,7 @@ final class PostgresCatalog {
     List<PostgresTable> tables = new ArrayList<>();
     try (PreparedStatement query = connection.prepareStatement(TABLES)) {
       query.setString(1, publication);
+      query.setString(2, publication);
       try (ResultSet row = query.executeQuery()) {
         while (row.next()) {
           tables.add(
@@ -86,7 +96,11 @@ final class PostgresCatalog {
                       .toList(),
                   row.getBoolean("relispartition"),
                   row.getBoolean("logged"),
-                  List.of((String[]) row.getArray("key_columns").getArray()),
+                  new PostgresTable.Columns(
+                      names(row, "all_columns"),
+                      names(row, "key_columns"),
+                      names(row, "identity_columns"),
+                      names(row, "unpublished_columns")),
                   PostgresTable.Identity.valueOf(row.getString("identity")),
                   row.getBoolean("toasted"),
                   row.getBoolean("reselectable"),
@@ -95,5 +109,9 @@ final class PostgresCatalog {
       }
     }
     return tables;
+  }
+
+  private static List<String> names(ResultSet row, String column) throws SQLException {
+    return List.of((String[]) row.getArray(column).getArray());
   }
 }

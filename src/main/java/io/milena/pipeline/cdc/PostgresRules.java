@@ -4,6 +4,7 @@ import static io.milena.pipeline.Finding.Severity.FAULT;
 import static io.milena.pipeline.Finding.Severity.NOTE;
 import static io.milena.pipeline.Finding.Severity.WARNING;
 
+import io.milena.pipeline.Causes;
 import io.milena.pipeline.ConnectorSettings;
 import io.milena.pipeline.Finding.Severity;
 import io.milena.pipeline.Pipeline;
@@ -15,6 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Finds the tables for which a PostgreSQL source would deliver wrong data or harm the database.
@@ -67,6 +69,11 @@ public final class PostgresRules {
     }
     rules.checkTables();
     rules.checkLargeValues();
+    rules.checkIncludeList();
+    if (!rules.setting("snapshot.mode").equals("initial_only")) {
+      rules.checkKeysOfDeletes();
+      rules.checkGeneratedColumns();
+    }
     return List.copyOf(rules.problems);
   }
 
@@ -188,7 +195,7 @@ public final class PostgresRules {
           table ->
               isCaptured(table)
                   && !table.isPartition()
-                  && !table.keyColumns().stream()
+                  && !table.columns().key().stream()
                       .allMatch(column -> filter.passes("column", table.name() + "." + column)),
           "a snapshot does not read excluded columns, so different rows can get the same key."
               + " Include the key columns of:",
@@ -200,6 +207,103 @@ public final class PostgresRules {
           "records have no key, so a sink cannot update or delete rows. Set message.key.columns"
               + " for:",
           "%s");
+    }
+  }
+
+  private void checkIncludeList() {
+    List<String> unmatched =
+        filter.entries(TABLES).stream()
+            .filter(entry ->
+                tables.stream()
+                    .flatMap(
+                        table -> Stream.concat(Stream.of(table.name()), table.ancestors().stream()))
+                    .noneMatch(name -> TableFilter.matches(List.of(entry), name.toString())))
+            .toList();
+    if (!unmatched.isEmpty()) {
+      problems.add(
+          new Problem(
+              WARNING,
+              TABLES,
+              "no table matches %s: name each table as SCHEMA.TABLE; views cannot be captured"
+                  .formatted(String.join(", ", unmatched))));
+    }
+  }
+
+  /** Debezium fills the key columns that a logged delete lacks with null, 0 or an empty string. */
+  private void checkKeysOfDeletes() {
+    if (filter.entries("skipped.operations").contains("d")) {
+      return;
+    }
+    reportEach(
+        FAULT,
+        TABLES,
+        table ->
+            isCaptured(table)
+                && identity(table) == Identity.KEY
+                && !identityColumns(table).containsAll(recordKey(table)),
+        "PostgreSQL logs only the replica identity of a deleted row, and it lacks a column of the"
+            + " record's key, so deletes would have a wrong key. Set skipped.operations = d,t if"
+            + " deletes are not needed, or run:",
+        FULL);
+  }
+
+  /** The columns of an index that only the connector's settings name are unknown, so none count. */
+  private List<String> identityColumns(PostgresTable table) {
+    String autoset = autosetIdentity(table);
+    return autoset.equals("DEFAULT")
+            || (autoset.isEmpty() && table.columns().identityIndex().isEmpty())
+        ? table.columns().key()
+        : table.columns().identityIndex();
+  }
+
+  /** Returns the columns that {@code message.key.columns} selects, or else the primary key. */
+  private List<String> recordKey(PostgresTable table) {
+    List<String> patterns = new ArrayList<>();
+    for (String entry : settings.getOrDefault("message.key.columns", "").split(";", -1)) {
+      String[] parts = entry.strip().split(":", 2);
+      if (parts.length == 2
+          && names(table)
+              .anyMatch(name -> TableFilter.matches(List.of(parts[0]), name.toString()))) {
+        Stream.of(parts[1].split(",")).map(String::strip).forEach(patterns::add);
+      }
+    }
+    List<String> selected =
+        table.columns().all().stream()
+            .filter(column -> TableFilter.matches(patterns, column))
+            .toList();
+    return selected.isEmpty() ? table.columns().key() : selected;
+  }
+
+  /** Returns the names under which the table's changes can arrive. */
+  private Stream<Table> names(PostgresTable table) {
+    return table.isPartition() && isViaRoot()
+        ? table.ancestors().stream()
+        : Stream.of(table.name());
+  }
+
+  private void checkGeneratedColumns() {
+    List<String> columns =
+        tables.stream()
+            .filter(this::isCaptured)
+            .flatMap(table ->
+                names(table)
+                    .filter(filter::includes)
+                    .flatMap(name ->
+                        table.columns().unpublished().stream().map(column -> name + "." + column)))
+            .filter(column -> filter.passes("column", column))
+            .distinct()
+            .toList();
+    if (setting("plugin.name").equals("pgoutput") && !columns.isEmpty()) {
+      problems.add(
+          new Problem(
+              FAULT,
+              TABLES,
+              "PostgreSQL does not publish generated columns, so a row would lose them at its first change. %s: %s"
+                  .formatted(
+                      setting("column.include.list").isEmpty()
+                          ? "Add them to column.exclude.list"
+                          : "Remove them from column.include.list",
+                      Causes.shortened(String.join(",", columns), 1_000))));
     }
   }
 
@@ -234,20 +338,26 @@ public final class PostgresRules {
    * applied.
    */
   private Identity identity(PostgresTable table) {
+    return switch (autosetIdentity(table)) {
+      case "" -> table.identity();
+      case "FULL" -> Identity.FULL;
+      case "NOTHING" -> Identity.NONE;
+      case "DEFAULT" -> table.hasPrimaryKey() ? Identity.KEY : Identity.NONE;
+      default -> Identity.KEY;
+    };
+  }
+
+  /** Returns the identity that the connector sets, in upper case; empty if it sets none. */
+  private String autosetIdentity(PostgresTable table) {
     for (String entry : filter.entries("replica.identity.autoset.values")) {
       int colon = entry.lastIndexOf(':');
       if (colon > 0
           && filter.includes(table.name())
           && TableFilter.matches(List.of(entry.substring(0, colon)), table.name().toString())) {
-        return switch (entry.substring(colon + 1).strip().toUpperCase(Locale.ROOT)) {
-          case "FULL" -> Identity.FULL;
-          case "NOTHING" -> Identity.NONE;
-          case "DEFAULT" -> table.hasPrimaryKey() ? Identity.KEY : Identity.NONE;
-          default -> Identity.KEY;
-        };
+        return entry.substring(colon + 1).strip().toUpperCase(Locale.ROOT);
       }
     }
-    return table.identity();
+    return "";
   }
 
   private boolean isCaptured(PostgresTable table) {

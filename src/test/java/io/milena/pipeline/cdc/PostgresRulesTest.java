@@ -11,6 +11,7 @@ import io.milena.pipeline.Pipeline;
 import io.milena.pipeline.PipelineFile;
 import io.milena.pipeline.WorkerGroup;
 import io.milena.pipeline.cdc.PostgresRules.Publication;
+import io.milena.pipeline.cdc.PostgresTable.Columns;
 import io.milena.pipeline.cdc.PostgresTable.Identity;
 import java.util.List;
 import java.util.Map;
@@ -80,6 +81,49 @@ class PostgresRulesTest {
     assertThat(check(WARNING, file + ",public.keyed.id", Publication.ABSENT, KEYED)).isEmpty();
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+               | a=b                                               | false
+          name | a=b                                               | true
+          id   | a=b                                               | false
+          name | message.key.columns=public.t:name                 | false
+               | message.key.columns=public.u:id;(.*).t:id,na.*    | true
+               | message.key.columns=public.u:name                 | false
+          name | skipped.operations=t,d                            | false
+          name | replica.identity.autoset.values=public.t:DEFAULT  | false
+          name | replica.identity.autoset.values=public.t:FULL     | false
+          """)
+  void theReplicaIdentityMustContainTheKeyOfTheRecords(
+      String index, String file, boolean isRejected) {
+    PostgresTable table = table(index == null ? List.of() : List.of(index), List.of());
+    assertThat(check(FAULT, file, Publication.ABSENT, table))
+        .matches(isRejected ? ".*wrong key.*public.t REPLICA IDENTITY FULL;" : "");
+  }
+
+  @Test
+  void aGeneratedColumnMustBeExcluded() {
+    PostgresTable table = table(List.of(), List.of("name"));
+    assertThat(check(FAULT, "", Publication.ABSENT, table))
+        .endsWith("column.exclude.list: public.t.name");
+    assertThat(check(FAULT, "column.exclude.list=public.t.name", Publication.ABSENT, table))
+        .isEmpty();
+    assertThat(check(FAULT, "snapshot.mode=initial_only", Publication.ABSENT, table)).isEmpty();
+  }
+
+  @Test
+  void anIncludedNameThatMatchesNoTableIsAWarning() {
+    assertThat(
+            check(
+                WARNING,
+                "table.include.list=public.keyed,keyed,public.typo",
+                Publication.ABSENT,
+                KEYED))
+        .startsWith("no table matches keyed, public.typo:");
+  }
+
   @Test
   void aFullIdentityLogsLargeValues() {
     PostgresTable full = table("full", Identity.FULL, true, false);
@@ -122,7 +166,7 @@ class PostgresRulesTest {
             List.of(new Table("public", "whole")),
             true,
             true,
-            List.of("id"),
+            new Columns(List.of("id"), List.of("id"), List.of(), List.of()),
             Identity.KEY,
             false,
             true,
@@ -173,11 +217,29 @@ class PostgresRulesTest {
         List.of(),
         false,
         true,
-        identity == Identity.KEY ? List.of("id") : List.of(),
+        new Columns(
+            List.of("id", "name"),
+            identity == Identity.KEY ? List.of("id") : List.of(),
+            List.of(),
+            List.of()),
         identity,
         hasLargeValues,
         true,
         isPublished);
+  }
+
+  private static PostgresTable table(List<String> identityIndex, List<String> generated) {
+    Columns columns = new Columns(List.of("id", "name"), List.of("id"), identityIndex, generated);
+    return new PostgresTable(
+        new Table("public", "t"),
+        List.of(),
+        false,
+        true,
+        columns,
+        Identity.KEY,
+        false,
+        true,
+        false);
   }
 
   private static Map<String, String> settings(String file) {
