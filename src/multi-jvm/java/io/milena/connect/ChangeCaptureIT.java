@@ -130,6 +130,9 @@ class ChangeCaptureIT {
         CREATE TABLE bad.part PARTITION OF bad.whole DEFAULT;
         CREATE TABLE bad."Dated" (day date PRIMARY KEY, body text);
         CREATE UNLOGGED TABLE bad.volatile (n int PRIMARY KEY);
+        CREATE TABLE bad.indexed (id int PRIMARY KEY, n int NOT NULL UNIQUE,
+          twice int GENERATED ALWAYS AS (2 * n) STORED);
+        ALTER TABLE bad.indexed REPLICA IDENTITY USING INDEX indexed_n_key;
         INSERT INTO bad.keyless VALUES (1)
         """);
     Path file =
@@ -137,7 +140,8 @@ class ChangeCaptureIT {
             directory.resolve("bad.properties"),
             source(
                     "bad",
-                    "bad.keyless, bad.deferred, bad.parent, bad.whole, bad.dated, bad.volatile")
+                    "bad.keyless, bad.deferred, bad.parent, bad.whole, bad.dated, bad.volatile,"
+                        + " bad.indexed")
                 + "database.sslmode = prefer\ncolumn.exclude.list = bad.parent.n");
     assertThat(chain.milena(ExitCode.USAGE, "connect apply " + file))
         .contains(
@@ -146,6 +150,8 @@ class ChangeCaptureIT {
             "placeholder instead. Run: ALTER TABLE \"bad\".\"Dated\" REPLICA IDENTITY FULL;",
             "ALTER TABLE bad.volatile SET LOGGED;",
             "or include: bad.part",
+            "or run: ALTER TABLE bad.indexed REPLICA IDENTITY FULL;",
+            "column.exclude.list: bad.indexed.twice",
             "key columns of: bad.parent");
     assertThat(postgres.sql("UPDATE bad.keyless SET n = 2 RETURNING n")).isEqualTo("2");
   }
@@ -157,7 +163,7 @@ class ChangeCaptureIT {
             + " TABLE empty (LIKE one INCLUDING ALL); INSERT INTO one VALUES (1); INSERT INTO two"
             + " VALUES (2)");
     Path files = pipelines("added", "one");
-    chain.milena(0, "connect apply " + files);
+    assertThat(chain.milena(0, "connect apply " + files)).doesNotContain("not copied");
     postgres.sql("INSERT INTO one VALUES (10)");
     awaitDocument("added/_doc/10", row -> row.has("id"));
 
@@ -173,6 +179,11 @@ class ChangeCaptureIT {
     awaitDocument("added/_doc/2", row -> row.has("id"));
     chain.await(
         () -> chain.status("added").path("remark").asText().isEmpty(), "the remark is cleared");
+
+    postgres.sql("INSERT INTO one VALUES (11)");
+    awaitDocument("added/_doc/11", row -> row.has("id"));
+    chain.milena(0, "connect remove added");
+    assertThat(chain.milena(0, "connect apply " + files)).contains("resumes at the offsets");
     removeAll(files);
   }
 

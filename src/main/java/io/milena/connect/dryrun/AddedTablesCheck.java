@@ -9,8 +9,12 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 
 /**
  * Finds the tables that a changed file adds to a running Debezium source. Debezium takes its
@@ -18,13 +22,17 @@ import java.util.concurrent.ExecutionException;
  */
 final class AddedTablesCheck {
 
+  private static final int OFFSETS_WAIT_SECONDS = 10;
+
   private AddedTablesCheck() {}
 
   static void run(Trial trial) throws InterruptedException {
-    if (trial.running.isEmpty()
-        || !ConnectorSettings.copiesRowsOnce(trial.settings)
-        // Offsets belong to the prefix, so a new prefix starts with a snapshot.
-        || !trial.setting("topic.prefix").equals(trial.running.get("topic.prefix"))) {
+    if (!ConnectorSettings.copiesRowsOnce(trial.settings)) {
+      return;
+    }
+    // Offsets belong to the name and the prefix.
+    if (!trial.setting("topic.prefix").equals(trial.running.get("topic.prefix"))) {
+      checkEarlierOffsets(trial);
       return;
     }
     TableFilter before = new TableFilter(trial.running);
@@ -46,6 +54,37 @@ final class AddedTablesCheck {
           "table.include.list",
           ConnectorSettings.uncopiedRemark(trial.pipeline.name(), String.join(", ", added)));
     }
+  }
+
+  /** The tables of a removed source are unknown, so the warning cannot name the added ones. */
+  private static void checkEarlierOffsets(Trial trial) throws InterruptedException {
+    String name = trial.pipeline.name();
+    Map<String, String> settings = new HashMap<>(trial.settings);
+    String finding;
+    try {
+      // Reading a connector's own offsets topic would create it. The worker's topic has a copy.
+      settings.remove("offsets.storage.topic");
+      if (trial
+          .worker
+          .offsets(name, settings)
+          .get(OFFSETS_WAIT_SECONDS, TimeUnit.SECONDS)
+          .offsets()
+          .stream()
+          .noneMatch(each -> each.partition().containsValue(trial.setting("topic.prefix")))) {
+        return;
+      }
+      finding =
+          "the source resumes at the offsets of an earlier one with this name and topic.prefix";
+    } catch (ExecutionException | TimeoutException _) {
+      finding =
+          "the stored offsets cannot be read. An earlier source with this name may have left some";
+    }
+    trial.add(
+        Finding.Step.LOGIN,
+        Finding.Severity.WARNING,
+        "topic.prefix",
+        "%s, so the existing rows of tables that were added since then are not copied: after the file is applied, 'bin/milena connect reset %s' copies all tables again"
+            .formatted(finding, name));
   }
 
   private static List<String> addedWithRows(Trial trial, TableFilter before, TableFilter after)

@@ -1,9 +1,11 @@
 package io.milena.connect.dryrun;
 
 import io.milena.pipeline.WorkerGroup;
+import java.lang.reflect.Field;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.Future;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -11,9 +13,13 @@ import org.apache.kafka.common.config.provider.ConfigProvider;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.connect.connector.Connector;
 import org.apache.kafka.connect.errors.ConnectException;
+import org.apache.kafka.connect.runtime.AbstractHerder;
 import org.apache.kafka.connect.runtime.Herder;
+import org.apache.kafka.connect.runtime.Worker;
 import org.apache.kafka.connect.runtime.WorkerConfig;
 import org.apache.kafka.connect.runtime.isolation.Plugins;
+import org.apache.kafka.connect.runtime.rest.entities.ConnectorOffsets;
+import org.apache.kafka.connect.util.FutureCallback;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,6 +53,20 @@ public record Workplace(
     } catch (ConnectException _) {
       return null;
     }
+  }
+
+  /** Reads the offsets that a connector would start with. It need not exist. */
+  Future<ConnectorOffsets> offsets(String name, Map<String, String> connectorSettings) {
+    FutureCallback<ConnectorOffsets> offsets = new FutureCallback<>();
+    try {
+      // The herder reads the offsets only of existing connectors, and does not expose its worker.
+      Field field = AbstractHerder.class.getDeclaredField("worker");
+      field.setAccessible(true);
+      ((Worker) field.get(herder)).connectorOffsets(name, connectorSettings, offsets);
+    } catch (ReflectiveOperationException failure) {
+      offsets.onCompletion(failure, null);
+    }
+    return offsets;
   }
 
   Plugins plugins() {
