@@ -41,10 +41,10 @@ final class BulkActions {
    * @throws DataException if the record cannot be written
    */
   Optional<BulkAction> of(SinkRecord record) {
+    if (isIgnored(record)) {
+      return Optional.empty();
+    }
     if (record.value() == null) {
-      if (onTombstone.equalsIgnoreCase("ignore")) {
-        return Optional.empty();
-      }
       requireDeletable(record);
     }
     return Optional.of(
@@ -53,6 +53,10 @@ final class BulkActions {
                 index.replace("{topic}", record.topic().toLowerCase(Locale.ROOT)), id(record)),
             record.value() == null ? null : document(record),
             isMerged ? OptionalLong.empty() : OptionalLong.of(record.originalKafkaOffset())));
+  }
+
+  boolean isIgnored(SinkRecord record) {
+    return record.value() == null && onTombstone.equalsIgnoreCase("ignore");
   }
 
   private void requireDeletable(SinkRecord tombstone) {
@@ -89,6 +93,13 @@ final class BulkActions {
       throw new DataException(
           "the key is no id of a document, which has 1 to %d bytes: choose another, or set key.ignore = true"
               .formatted(ID_BYTES_MAX));
+    }
+    // Decoding has replaced the invalid bytes, so different keys would overwrite one document.
+    if (id.indexOf('\0') >= 0 && id.indexOf('\uFFFD') >= 0) {
+      throw new DataException(
+          "the key is binary but was read as text, so different keys get the same document ID: set"
+              + " key.converter to the key's format, such as AvroConverter, or to"
+              + " ByteArrayConverter");
     }
     return id;
   }

@@ -10,7 +10,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
+import org.apache.kafka.common.metrics.Gauge;
+import org.apache.kafka.common.metrics.PluginMetrics;
 import org.apache.kafka.connect.errors.DataException;
 import org.apache.kafka.connect.errors.RetriableException;
 import org.apache.kafka.connect.sink.ErrantRecordReporter;
@@ -29,6 +32,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SearchSinkTask extends SinkTask {
 
+  /**
+   * The plugin metric (KIP-877) that counts the effect of {@code behavior.on.null.values=ignore}.
+   */
+  public static final String IGNORED_TOMBSTONES = "ignored-tombstones-total";
+
   private static final int REQUEST_CHARACTERS = 4 << 20;
   private static final long FIRST_PAUSE_MS = 100;
   private static final long PAUSE_MS_MAX = 5_000;
@@ -36,6 +44,7 @@ public final class SearchSinkTask extends SinkTask {
   /** Another writer can raise a version again between two requests. */
   private static final int CONFLICT_ROUNDS_MAX = 5;
 
+  private final AtomicLong ignoredTombstones = new AtomicLong();
   private final LongSupplier clockMs;
   private final OwnershipLease lease;
   private @Nullable SearchEngine engine;
@@ -71,6 +80,13 @@ public final class SearchSinkTask extends SinkTask {
     SearchSettings settings = new SearchSettings(given);
     engine = new SearchEngine(settings);
     actions = new BulkActions(settings);
+    PluginMetrics metrics = context.pluginMetrics();
+    metrics.addMetric(
+        metrics.metricName(
+            IGNORED_TOMBSTONES,
+            "The number of tombstones that were ignored.",
+            new LinkedHashMap<>()),
+        (Gauge<Long>) (_, _) -> ignoredTombstones.get());
   }
 
   @Override
@@ -88,6 +104,8 @@ public final class SearchSinkTask extends SinkTask {
       throw failure;
     }
     pauseMs = FIRST_PAUSE_MS;
+    ignoredTombstones.addAndGet(
+        records.stream().filter(requireNonNull(actions)::isIgnored).count());
     // Errors are reported last, so that a retried batch does not create its dead letters twice.
     for (Rejection rejection : rejections) {
       ErrantRecordReporter reporter = context.errantRecordReporter();

@@ -1,5 +1,6 @@
 package io.milena.connect.worker;
 
+import io.milena.connect.search.SearchSinkTask;
 import io.milena.files.AtomicFileWriter;
 import io.milena.pipeline.message.Messages;
 import io.milena.pipeline.message.PipelineStatus;
@@ -23,7 +24,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Counts the records that each pipeline has skipped because of {@code errors.tolerance=all}.
+ * Counts the records that each pipeline has skipped because of {@code errors.tolerance=all}, and
+ * the tombstones that the search sink has ignored.
  *
  * <p>Connect's metrics start at zero whenever a task starts. Each worker therefore adds up the
  * increments of its own tasks, learns the other workers' totals from their reports, and stores all
@@ -55,7 +57,9 @@ final class SkippedRecords implements MetricsReporter {
     long skipped() {
       long reported =
           Math.max(value("total-errors-logged"), value("deadletterqueue-produce-requests"));
-      return value("total-records-skipped") + Math.max(0, reported - value("total-record-errors"));
+      return value("total-records-skipped")
+          + value(SearchSinkTask.IGNORED_TOMBSTONES)
+          + Math.max(0, reported - value("total-record-errors"));
     }
 
     private long value(String name) {
@@ -153,7 +157,8 @@ final class SkippedRecords implements MetricsReporter {
 
   @Override
   public void metricChange(KafkaMetric metric) {
-    if (metric.metricName().group().equals(GROUP)) {
+    if (metric.metricName().group().equals(GROUP)
+        || metric.metricName().name().equals(SearchSinkTask.IGNORED_TOMBSTONES)) {
       byTask
           .computeIfAbsent(
               metric.metricName().tags(),

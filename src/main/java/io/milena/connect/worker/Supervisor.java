@@ -117,10 +117,27 @@ final class Supervisor {
 
   /** Prefixes a remark with a warning if skipped records are not in a dead-letter topic. */
   private String withLoss(ConnectorInfo connector, String remark) {
-    return skipped.of(connector.name()).isEmpty() || !deadLetterTopic(connector).isEmpty()
-        ? remark
-        : "records were skipped because of errors.tolerance = all, and are not in a dead-letter topic: 'bin/milena connect logs %s' lists them%s"
-            .formatted(connector.name(), remark.isEmpty() ? "" : "; " + remark);
+    if (skipped.of(connector.name()).isEmpty()) {
+      return remark;
+    }
+    List<String> remarks = new ArrayList<>();
+    boolean ignoresTombstones =
+        "ignore".equalsIgnoreCase(connector.config().get("behavior.on.null.values"));
+    if (ignoresTombstones) {
+      remarks.add(
+          "behavior.on.null.values = ignore skips tombstones, and they do not become dead letters");
+    }
+    if (deadLetterTopic(connector).isEmpty()
+        && (!ignoresTombstones
+            || "all".equalsIgnoreCase(connector.config().get("errors.tolerance")))) {
+      remarks.add(
+          "records were skipped because of errors.tolerance = all, and are not in a dead-letter topic: 'bin/milena connect logs %s' lists them"
+              .formatted(connector.name()));
+    }
+    if (!remark.isEmpty()) {
+      remarks.add(remark);
+    }
+    return String.join("; ", remarks);
   }
 
   private static String remark(ConnectorInfo connector, boolean hasSeenNothing) {

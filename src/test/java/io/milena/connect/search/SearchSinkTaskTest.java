@@ -18,6 +18,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.kafka.common.metrics.Metrics;
+import org.apache.kafka.common.metrics.internals.PluginMetricsImpl;
 import org.apache.kafka.connect.errors.RetriableException;
 import org.apache.kafka.connect.sink.ErrantRecordReporter;
 import org.apache.kafka.connect.sink.SinkRecord;
@@ -39,6 +41,7 @@ class SearchSinkTaskTest {
   private final List<String> requests = new CopyOnWriteArrayList<>();
   private final List<Long> deadLetters = new ArrayList<>();
   private final SearchSinkTask task = new SearchSinkTask(() -> this.nowMs);
+  private Metrics metrics = new Metrics();
   private long nowMs;
   private HttpServer engine;
 
@@ -69,12 +72,17 @@ class SearchSinkTaskTest {
             Proxy.newProxyInstance(
                 getClass().getClassLoader(),
                 new Class<?>[] {SinkTaskContext.class},
-                (_, _, _) -> reporter));
+                (_, method, _) ->
+                    method.getName().equals("pluginMetrics")
+                        ? new PluginMetricsImpl(metrics, Map.of())
+                        : reporter));
     configure("key.ignore", "false");
   }
 
   private void configure(String setting, String value) {
     task.stop();
+    metrics.close();
+    metrics = new Metrics();
     task.start(
         Map.of(
             "connection.url", "http://127.0.0.1:" + engine.getAddress().getPort(), setting, value));
@@ -83,6 +91,7 @@ class SearchSinkTaskTest {
   @AfterEach
   void stop() {
     task.stop();
+    metrics.close();
     engine.stop(0);
   }
 
@@ -239,6 +248,31 @@ class SearchSinkTaskTest {
     task.put(List.of(record(1, key, null)));
     assertThat(requests).isEmpty();
     assertThat(deadLetters).hasSize(reported);
+  }
+
+  @Test
+  void anIgnoredTombstoneIsCountedOnceAlthoughItsBatchIsRetried() {
+    configure("behavior.on.null.values", "ignore");
+    List<SinkRecord> batch = List.of(record(1, "a", null), record(2, "b", Map.of()));
+    answer(429);
+    assertThatThrownBy(() -> task.put(batch)).isInstanceOf(RetriableException.class);
+    answer(201);
+    task.put(batch);
+    assertThat(
+            metrics
+                .metric(metrics.metricName(SearchSinkTask.IGNORED_TOMBSTONES, "plugins"))
+                .metricValue())
+        .isEqualTo(1L);
+  }
+
+  @Test
+  void aBinaryKeyThatLostBytesAsTextIsReported() {
+    // The Avro keys 64 and 65 of schema 1, which StringConverter reads as the same text.
+    String first = new String(new byte[] {0, 0, 0, 0, 1, (byte) 0x80, 1}, UTF_8);
+    String second = new String(new byte[] {0, 0, 0, 0, 1, (byte) 0x82, 1}, UTF_8);
+    task.put(List.of(record(1, first, Map.of()), record(2, second, Map.of())));
+    assertThat(requests).isEmpty();
+    assertThat(deadLetters).containsExactly(1L, 2L);
   }
 
   @Test

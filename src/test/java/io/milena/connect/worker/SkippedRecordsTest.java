@@ -4,15 +4,20 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.milena.connect.search.SearchSinkTask;
 import io.milena.pipeline.message.Messages;
 import io.milena.pipeline.message.Overview;
 import io.milena.pipeline.message.PipelineStatus;
 import io.milena.pipeline.message.WorkerReport;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.metrics.Gauge;
+import org.apache.kafka.common.metrics.PluginMetrics;
+import org.apache.kafka.common.metrics.internals.PluginMetricsImpl;
 import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.connect.errors.ConnectException;
 import org.apache.kafka.connect.errors.DataException;
@@ -91,6 +96,24 @@ class SkippedRecordsTest {
             assertThatThrownBy(() -> failInSink(operator)).isInstanceOf(ConnectException.class));
     skipped.update(PIPELINES);
     assertThat(skipped.of("p")).isEmpty();
+  }
+
+  @Test
+  void countsTombstonesThatTheSearchSinkIgnored() throws IOException {
+    SkippedRecords skipped = worker("a");
+    metrics.metrics().addReporter(skipped);
+    runTask(
+        ToleranceType.ALL,
+        operator -> {
+          failInSink(operator);
+          PluginMetrics plugin =
+              new PluginMetricsImpl(metrics.metrics(), Map.of("connector", "p", "task", "0"));
+          plugin.addMetric(
+              plugin.metricName(SearchSinkTask.IGNORED_TOMBSTONES, "", new LinkedHashMap<>()),
+              (Gauge<Long>) (_, _) -> 2L);
+        });
+    skipped.update(PIPELINES);
+    assertThat(skipped.of("p")).isEqualTo(Map.of("a", 3L));
   }
 
   @Test
