@@ -6,42 +6,39 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers one Kafka API. A handler is shared by all connections and called on the network thread of
- * the connection, so it never blocks: what must wait is a stage completed later by whoever knows
- * the answer.
+ * Handles one Kafka API. A handler is shared by all connections and is called on the connection's network thread, so it must not block. A request that has to wait returns a stage that is completed later.
  */
 public interface ApiHandler {
 
-  /** The API that this handler serves. */
+  /**
+ * Returns the API that this handler serves.
+ */
   ApiKeys api();
 
-  /** Lowest version served, and advertised unless a client expects otherwise (KAFKA-18659). */
+  /**
+ * Returns the lowest supported version. It is also the lowest advertised version, except for Produce (KAFKA-18659).
+ */
   short minVersion();
 
-  /** Highest version served and advertised, inclusive. */
+  /**
+ * Returns the highest supported and advertised version, inclusive.
+ */
   short maxVersion();
 
   /**
-   * Serves one request.
-   *
-   * <p>The request's byte buffers are views of a network buffer that is given back when the
-   * returned stage completes: a handler that needs bytes for longer copies them, and a response
-   * never contains them.
-   *
-   * @param context who asks, in which version, and the timer of the connection
-   * @param request the decoded request body, in a version from {@link #minVersion()} to {@link
-   *     #maxVersion()}
-   * @return the response body, written in the version of the request; {@code null} inside the stage
-   *     means that the request has no response (Produce with acks 0). A stage that fails closes the
-   *     connection unless the failure is an {@link org.apache.kafka.common.errors.ApiException},
-   *     which becomes the API's own error response.
-   */
+ * Handles one request.
+ *
+ * <p>The request's byte buffers are views of a network buffer that is released when the returned stage completes. A handler that needs the bytes for longer must copy them, and a response must never reference them.
+ *
+ * @param context the caller, the request version and the connection's timer
+ * @param request the decoded request body, in a version from {@link #minVersion()} to {@link #maxVersion()}
+ * @return the response body, which is serialized in the version of the request. A {@code null} result means that the request has no response (Produce with acks=0). A failed stage closes the connection, unless the failure is an {@link org.apache.kafka.common.errors.ApiException}, which is converted to the API's error response.
+ */
   CompletionStage<? extends ApiMessage> handle(RequestContext context, ApiMessage request);
 
   /**
-   * The answer, in version 0, to a request in a version that is not served; null closes the
-   * connection. Only ApiVersions has one (KIP-511): it is how a client finds out.
-   */
+ * Returns the version 0 response to a request with an unsupported version, or null to close the connection. Only ApiVersions has such a response, which clients use to discover the supported versions (KIP-511).
+ */
   default @Nullable ApiMessage answerToUnsupportedVersion() {
     return null;
   }

@@ -4,8 +4,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Who has changed users, ACLs, quotas, tokens and configurations, and from where: a line each in
- * the log {@code milena.audit}. No line has a secret in it.
+ * Records who changed users, ACLs, quotas, tokens and configurations, and from which address. Each change is one line in the {@code milena.audit} log. Secrets are never logged.
  */
 public final class AuditLog {
 
@@ -14,8 +13,10 @@ public final class AuditLog {
   private AuditLog() {}
 
   /**
-   * @param change what was done, such as "added ACL ..."
-   */
+ * Logs a change made by the caller.
+ *
+ * @param change a description of the change, such as "added ACL ..."
+ */
   public static void changed(RequestContext context, String change) {
     LOG.info(
         "{} at {} {}",
@@ -25,9 +26,11 @@ public final class AuditLog {
   }
 
   /**
-   * @param what became of a node that wanted to join
-   */
+ * Logs a node's attempt to join the cluster.
+ *
+ * @param what the outcome of the attempt
+ */
   public static void joined(ConnectionContext context, String what) {
-    LOG.info("a node at {} {}", context.clientAddress().getAddress().getHostAddress(), what);
+    LOG.info("A node at {} {}", context.clientAddress().getAddress().getHostAddress(), what);
   }
 }

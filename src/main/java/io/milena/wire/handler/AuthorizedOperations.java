@@ -5,10 +5,14 @@ import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.resource.Resource;
 import org.apache.kafka.common.resource.ResourceType;
 
-/** The bit fields of what a client may do (KIP-430): bit n is for the operation of code n. */
+/**
+ * Computes the authorized-operations bit fields of KIP-430. Bit n is set if the client may perform the ACL operation with code n.
+ */
 public final class AuthorizedOperations {
 
-  /** The field's value when the client did not ask for it. */
+  /**
+ * The value of the field when the client did not request it.
+ */
   public static final int NOT_ASKED = Integer.MIN_VALUE;
 
   private static final List<AclOperation> ON_TOPIC =
@@ -42,17 +46,23 @@ public final class AuthorizedOperations {
 
   private AuthorizedOperations() {}
 
-  /** What a client may do to a topic, whether it is there or not. */
+  /**
+ * Returns the operations that the client may perform on a topic, whether or not it exists.
+ */
   public static int onTopic(RequestContext context, String name) {
     return allowed(context, ON_TOPIC, ResourceType.TOPIC, name);
   }
 
-  /** What a client may do to a consumer group. */
+  /**
+ * Returns the operations that the client may perform on a consumer group.
+ */
   public static int onGroup(RequestContext context, String name) {
     return allowed(context, ON_GROUP, ResourceType.GROUP, name);
   }
 
-  /** What a client may do to the cluster: nothing, for those who may not describe it. */
+  /**
+ * Returns the operations that the client may perform on the cluster, or none if it lacks the DESCRIBE permission.
+ */
   public static int onCluster(RequestContext context) {
     return context.allowsOnCluster(AclOperation.DESCRIBE)
         ? allowed(context, ON_CLUSTER, ResourceType.CLUSTER, Resource.CLUSTER_NAME)

@@ -8,42 +8,52 @@ import org.apache.kafka.common.resource.Resource;
 import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 
-/** Who asks for something, and what they may do. */
+/**
+ * The identity and permissions of the client that sent a request.
+ */
 public interface Caller {
 
-  /** Who asks, as authenticated; {@link KafkaPrincipal#ANONYMOUS} where nobody has to log in. */
+  /**
+ * Returns the authenticated principal, or {@link KafkaPrincipal#ANONYMOUS} if the listener does not require authentication.
+ */
   KafkaPrincipal principal();
 
-  /** Says what they may do. */
+  /**
+ * Returns the authorizer that decides the caller's permissions.
+ */
   Authorizer authorizer();
 
-  /** Address that they come from. */
+  /**
+ * Returns the caller's address.
+ */
   InetSocketAddress clientAddress();
 
   /**
-   * Whether who asks may do this, where something else is done if not. {@link #check} is for what
-   * is refused then.
-   *
-   * @param name of the resource, see {@link Authorizer#allows}
-   */
+ * Returns whether the caller may perform an operation, without logging a denial. Use {@link #check} if a denial rejects the request.
+ *
+ * @param name the resource name; see {@link Authorizer#allows}
+ */
   default boolean allows(AclOperation operation, ResourceType type, String name) {
     return authorizer().allows(principal(), clientAddress().getAddress(), operation, type, name);
   }
 
-  /** Whether there may be a resource of this type to which who asks may do this. */
+  /**
+ * Returns whether the caller may perform an operation on at least one possible resource of a type.
+ */
   default boolean allowsAny(AclOperation operation, ResourceType type) {
     return authorizer().allowsAny(principal(), clientAddress().getAddress(), operation, type);
   }
 
-  /** Whether who asks may do this to the cluster. */
+  /**
+ * Returns whether the caller may perform an operation on the cluster.
+ */
   default boolean allowsOnCluster(AclOperation operation) {
     return allows(operation, ResourceType.CLUSTER, Resource.CLUSTER_NAME);
   }
 
   /**
-   * NONE if who asks may do this; otherwise the error with which it is refused for a resource of
-   * this type.
-   */
+ * Returns NONE if the caller may perform an operation. Otherwise, reports the denial to the authorizer and returns the authorization error for the resource type.
+ */
   default Errors check(AclOperation operation, ResourceType type, String name) {
     if (allows(operation, type, name)) {
       return Errors.NONE;
@@ -55,25 +65,26 @@ public interface Caller {
       case CLUSTER -> Errors.CLUSTER_AUTHORIZATION_FAILED;
       case TRANSACTIONAL_ID -> Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
       case DELEGATION_TOKEN, USER -> Errors.DELEGATION_TOKEN_AUTHORIZATION_FAILED;
-      case ANY, UNKNOWN -> throw new IllegalArgumentException("nobody has rights on " + type);
+      case ANY, UNKNOWN -> throw new IllegalArgumentException("Cannot authorize operations on resource type " + type);
     };
   }
 
   /**
-   * Goes on only if who asks may do this, where the whole request depends on it.
-   *
-   * @throws org.apache.kafka.common.errors.AuthorizationException which is answered with the API's
-   *     own error response
-   */
+ * Checks a permission that the entire request depends on.
+ *
+ * @throws org.apache.kafka.common.errors.AuthorizationException if the operation is denied; it is converted to the API's error response
+ */
   default void require(AclOperation operation, ResourceType type, String name) {
     Errors error = check(operation, type, name);
     if (error != Errors.NONE) {
       throw error.exception(
-          "%s has no right to %s on %s %s".formatted(principal(), operation, type, name));
+          "%s is not authorized to %s on %s %s".formatted(principal(), operation, type, name));
     }
   }
 
-  /** {@link #require} for the cluster. */
+  /**
+ * Calls {@link #require} for the cluster resource.
+ */
   default void requireOnCluster(AclOperation operation) {
     require(operation, ResourceType.CLUSTER, Resource.CLUSTER_NAME);
   }

@@ -3,24 +3,31 @@ package io.milena.wire.handler;
 import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
 
-/** What a handler may use of the connection that a request came by. */
+/**
+ * A handler's view of the connection on which a request arrived.
+ */
 public interface ConnectionContext {
 
-  /** Address the connection comes from. */
+  /**
+ * Returns the remote address of the connection.
+ */
   InetSocketAddress clientAddress();
 
-  /** Identifies the connection within this node for as long as the process lives. */
+  /**
+ * Returns an ID that is unique among this node's connections for the lifetime of the process.
+ */
   long connectionId();
 
-  /** Name of the listener the connection came in by, as in {@code advertised.listeners}. */
+  /**
+ * Returns the name of the listener that accepted the connection, as in {@code advertised.listeners}.
+ */
   String listenerName();
 
   /**
-   * Runs a task on this connection's network thread after a delay. Cheap: meant for one timer a
-   * waiting request.
-   *
-   * @param delayMs 0 or more
-   */
+ * Runs a task on this connection's network thread after a delay. Timers are cheap enough to use one for each waiting request.
+ *
+ * @param delayMs the delay in milliseconds, 0 or more
+ */
   TimerTask schedule(long delayMs, Runnable task);
 
   /**
@@ -30,18 +37,15 @@ public interface ConnectionContext {
   void execute(Runnable task);
 
   /**
-   * Runs a task (on the network thread) once if the connection ends before this request has been
-   * answered, at once if it has ended. A request that never waits needs none.
-   */
+ * Registers a task that runs once on the network thread if the connection closes before this request's response is sent. The task runs immediately if the connection is already closed. A request that never waits does not need this.
+ */
   void onClose(Runnable task);
 
   /**
-   * Closes the connection instead of answering this request, once the requests before it have been
-   * answered: the only way to tell of a failed request that has no response (Produce with acks 0).
-   * Called before the handler's stage completes.
-   *
-   * @param reason for the log, one clause without the peer
-   */
+ * Closes the connection instead of responding to this request, after the responses to earlier requests have been sent. This is the only way to report the failure of a request that has no response (Produce with acks=0). Must be called before the handler's stage completes.
+ *
+ * @param reason a clause for the log message, which does not name the peer
+ */
   default void closeConnection(String reason) {}
 
   /** Returns whether a disk of this node is slow or has been slow recently. */
@@ -49,22 +53,25 @@ public interface ConnectionContext {
     return false;
   }
 
-  /** What {@link #attach} left, or null. On the network thread only. */
+  /**
+ * Returns the state set by {@link #attach}, or null. Must be called on the network thread.
+ */
   default @Nullable Attachment attachment() {
     return null;
   }
 
   /**
-   * Leaves something at the connection for its next requests, instead of what was there. On the
-   * network thread only.
-   */
+ * Attaches state to the connection for later requests, replacing any previous attachment. Must be called on the network thread.
+ */
   default void attach(Attachment attachment) {
-    throw new UnsupportedOperationException("this connection takes no attachment");
+    throw new UnsupportedOperationException("This connection does not support attachments");
   }
 
   /** State that lives as long as its connection. */
   interface Attachment {
-    /** The connection has ended; called once, on its network thread. */
+    /**
+ * Called once, on the network thread, when the connection has closed.
+ */
     void connectionClosed();
 
     /**
@@ -78,7 +85,9 @@ public interface ConnectionContext {
 
   /** A scheduled task. */
   interface TimerTask {
-    /** Keeps the task from running if it has not; called on the network thread only. */
+    /**
+ * Cancels the task if it has not run yet. Must be called on the network thread.
+ */
     void cancel();
   }
 }

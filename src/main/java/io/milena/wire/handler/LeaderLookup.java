@@ -22,15 +22,13 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the replica on this node that leads a partition, or the error that a client gets instead.
- * Everything is read from the image and from published views: no actor is asked.
+ * Finds the local leader replica of a partition, or the error to return to the client. It reads only the metadata image and published replica views, and never queries an actor.
  */
 public final class LeaderLookup {
 
   /**
-   * How long a request may wait for a replica that the metadata says leads here: new logs are open
-   * after milliseconds.
-   */
+ * The maximum time that a request waits for a local replica to become leader after the metadata has made it the leader. New logs normally open within milliseconds.
+ */
   static final long ABOUT_TO_LEAD_MAX_MS = 1_000;
 
   private final int nodeId;
@@ -39,16 +37,19 @@ public final class LeaderLookup {
   private final BooleanSupplier isCutOff;
   private final Traffic traffic = new Traffic(Clock.system());
 
-  /** Of a node that is never cut off. */
+  /**
+ * Creates a lookup for a node that is never isolated from the metadata quorum.
+ */
   public LeaderLookup(int nodeId, MetadataService metadata, ReplicaDirectory replicas) {
     this(nodeId, metadata, replicas, () -> false);
   }
 
   /**
-   * @param nodeId of this node
-   * @param isCutOff whether the node had no contact with the metadata leader for so long that
-   *     others lead in its place by now, for all it knows
-   */
+ * Creates a lookup.
+ *
+ * @param nodeId the ID of this node
+ * @param isCutOff whether the node has been out of contact with the metadata leader for so long that other nodes may have taken over its partitions
+ */
   public LeaderLookup(
       int nodeId, MetadataService metadata, ReplicaDirectory replicas, BooleanSupplier isCutOff) {
     this.nodeId = nodeId;
@@ -57,39 +58,46 @@ public final class LeaderLookup {
     this.isCutOff = isCutOff;
   }
 
-  /** What clients write to and read from the replicas that are found here. */
+  /**
+ * Returns the counters of client produce and fetch traffic on this node's replicas.
+ */
   public Traffic traffic() {
     return traffic;
   }
 
-  /** Whether the node has had no contact with the metadata leader for long. */
+  /**
+ * Returns whether the node has been out of contact with the metadata leader for a long time.
+ */
   public boolean isCutOff() {
     return isCutOff.getAsBoolean();
   }
 
-  /** The newest image. */
+  /**
+ * Returns the latest metadata image.
+ */
   public MetadataImage image() {
     return metadata.image();
   }
 
-  /** The topic of this id in the newest image, or null. */
+  /**
+ * Returns the topic with this ID in the latest image, or null.
+ */
   public @Nullable TopicImage topic(Uuid id) {
     return metadata.image().topic(id);
   }
 
-  /** The replica of a partition on this node, whatever its role; null when there is none. */
+  /**
+ * Returns the local replica of a partition, regardless of its role, or null if there is none.
+ */
   public @Nullable Replica find(String topic, int partition) {
     return replicas.find(new TopicPartition(topic, partition));
   }
 
   /**
-   * Waits until this node has done what the metadata says: a request may come in the moment before
-   * a replica here leads, of a topic that was just created, say, and clients may take a refusal for
-   * the last word.
-   *
-   * @return completes on the connection's network thread; at once, on this one, where no partition
-   *     is about to be led here, and after {@link #ABOUT_TO_LEAD_MAX_MS} in any case
-   */
+ * Waits for local replicas to take up the leadership that the metadata assigns to them. A request can arrive just before that, for example for a newly created topic, and some clients treat the resulting error as final.
+ *
+ * @return a stage that completes on the connection's network thread within {@link #ABOUT_TO_LEAD_MAX_MS}. It is already complete if no partition is about to be led by this node.
+ */
   public CompletionStage<Void> whenLeading(
       ConnectionContext context, Stream<TopicPartition> partitions) {
     List<CompletableFuture<Void>> awaited =
@@ -116,11 +124,13 @@ public final class LeaderLookup {
       replica.addListener(listener);
       leads.thenRun(() -> replica.removeListener(listener));
     }
-    listener.run(); // It may lead since it was looked at.
+    listener.run(); // It may have become leader since the first check.
     return leads;
   }
 
-  /** Whether the image says that a replica of this node leads, and the replica does not yet. */
+  /**
+ * Returns whether the image makes the local replica the leader but the replica is not leading yet.
+ */
   private boolean isAboutToLead(TopicPartition partition) {
     Replica replica = replicas.find(partition);
     ReplicaSetImage set = leadership(partition.topic(), partition.partition());
@@ -133,14 +143,13 @@ public final class LeaderLookup {
   }
 
   /**
-   * Why this node cannot serve a partition as its leader.
-   *
-   * @param replica what {@link #find} returned
-   * @param view the replica's view, null when there is no replica
-   * @param expectedLeaderEpoch the epoch the client believes in, or -1 when it did not say
-   *     (KIP-320)
-   * @return NONE when this node leads the partition in that epoch
-   */
+ * Checks whether this node can serve a partition as its leader.
+ *
+ * @param replica the result of {@link #find}
+ * @param view the replica's view, or null if there is no replica
+ * @param expectedLeaderEpoch the client's current leader epoch, or -1 if it sent none (KIP-320)
+ * @return NONE if this node leads the partition in that epoch, otherwise the error for the client
+ */
   public Errors check(
       String topic,
       int partition,
@@ -167,9 +176,8 @@ public final class LeaderLookup {
   }
 
   /**
-   * Whether another replica may lead a partition without this node knowing, because the node is cut
-   * off from the metadata leader.
-   */
+ * Returns whether another replica may have become the leader of a partition while this node was isolated from the metadata leader.
+ */
   public boolean mayHaveBeenReplaced(String topic, int partition) {
     if (!isCutOff.getAsBoolean()) {
       return false;
@@ -187,9 +195,8 @@ public final class LeaderLookup {
   }
 
   /**
-   * The replica set of a partition in the newest image: who leads it instead; null for an unknown
-   * partition.
-   */
+ * Returns the replica set of a partition in the latest image, which names its current leader, or null if the partition is unknown.
+ */
   public @Nullable ReplicaSetImage leadership(String topic, int partition) {
     MetadataImage image = metadata.image();
     TopicImage topicImage = image.topic(topic);
@@ -199,13 +206,14 @@ public final class LeaderLookup {
     return image.replicaSetOf(topicImage.partitions().get(partition));
   }
 
-  /** Where clients of one listener reach a node. */
+  /**
+ * A node's advertised address on one listener.
+ */
   public record Address(String host, int port, @Nullable String rack) {}
 
   /**
-   * Where a node is reached by those who came in by a listener (KIP-951); null for a node that is
-   * not registered or has no such listener.
-   */
+ * Returns a node's advertised address on a listener (KIP-951), or null if the node is not registered or does not have that listener.
+ */
   public @Nullable Address address(int nodeId, String listenerName) {
     NodeImage node = metadata.image().nodes().get(nodeId);
     NodeImage.Endpoint endpoint = node == null ? null : node.endpoint(listenerName);

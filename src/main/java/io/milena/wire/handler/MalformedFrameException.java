@@ -1,6 +1,8 @@
 package io.milena.wire.handler;
 
-/** A frame that is no request, or no answer, of its API; the message is a clause for the log. */
+/**
+ * Thrown if a frame is not a valid request or response of its API. The message is a clause that is embedded in a log line.
+ */
 public final class MalformedFrameException extends Exception {
   private static final long serialVersionUID = 1;
 

@@ -7,11 +7,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The node that the handlers serve on.
+ * The ID and static configuration of the node on which the handlers run.
  *
- * @param nodeId its id
- * @param staticConfig what its configuration file and command line say, under Kafka's names, {@code
- *     node.id} included
+ * @param nodeId the node ID
+ * @param staticConfig the settings from the configuration file and command line, under their Kafka names, including {@code node.id}
  */
 public record NodeIdentity(int nodeId, Map<String, String> staticConfig) {
 
@@ -23,25 +22,29 @@ public record NodeIdentity(int nodeId, Map<String, String> staticConfig) {
     }
   }
 
-  /** Effective value of a node configuration; throws for one that has no value. */
+  /**
+ * Returns the effective value of a node setting.
+ *
+ * @throws IllegalStateException if the setting has no value
+ */
   public String config(MetadataImage image, String name) {
     @Nullable String value = EffectiveConfigs.effectiveNodeConfig(image, staticConfig).get(name);
     if (value == null) {
-      throw new IllegalStateException("node configuration " + name + " has no value");
+      throw new IllegalStateException("Node configuration " + name + " has no value");
     }
     return value;
   }
 
-  /** Effective value of a boolean node configuration. */
+  /**
+ * Returns the effective value of a boolean node setting.
+ */
   public boolean flag(MetadataImage image, String name) {
     return Boolean.parseBoolean(config(image, name).trim());
   }
 
   /**
-   * The node to which clients send what changes the cluster. Every node passes such commands on to
-   * the metadata leader, so the nearest one will do: this one, once it serves. -1 if clients of
-   * this listener reach none.
-   */
+ * Returns the node to advertise to clients as the controller, or -1 if no node is reachable on this listener. Every node forwards administrative requests to the metadata leader, so this node advertises itself once it is unfenced.
+ */
   public int controllerId(MetadataImage image, String listener) {
     if (PartitionDescription.endpoint(image.nodes().get(nodeId), listener) != null) {
       return nodeId;

@@ -10,14 +10,12 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A partition as clients of one listener see it.
+ * The state of a partition as reported to the clients of one listener.
  *
- * @param error LEADER_NOT_AVAILABLE without a leader that lives, LISTENER_NOT_FOUND if the leader
- *     does not have the client's listener
- * @param leader node id, or -1 with an error
- * @param set leader epoch, replicas and the rest
- * @param offlineReplicas assigned replicas that clients of this listener cannot reach, or whose
- *     logs cannot be used
+ * @param error LEADER_NOT_AVAILABLE if there is no live leader, LISTENER_NOT_FOUND if the leader does not have the client's listener, otherwise NONE
+ * @param leader the leader's node ID, or -1 if there is an error
+ * @param set the replica set, with the leader epoch, replicas and ISR
+ * @param offlineReplicas the assigned replicas that are unreachable on this listener or whose logs are offline
  */
 public record PartitionDescription(
     Errors error, int leader, ReplicaSetImage set, List<Integer> offlineReplicas) {
@@ -42,8 +40,8 @@ public record PartitionDescription(
   }
 
   /**
-   * Where clients of a listener reach a node; null if it is fenced or does not have the listener.
-   */
+ * Returns a node's endpoint for a listener, or null if the node is fenced or does not have the listener.
+ */
   public static NodeImage.@Nullable Endpoint endpoint(@Nullable NodeImage node, String listener) {
     return node == null || node.fenced() ? null : node.endpoint(listener);
   }

@@ -3,28 +3,28 @@ package io.milena.wire.handler;
 import org.apache.kafka.common.protocol.Writable;
 
 /**
- * The body of an answer to a private request. It says how large it is before it is written: once,
- * on the connection's network thread, when the answers before it have gone.
+ * The body of a response to an inter-node request. It reports its size before it is written. It is written once, on the connection's network thread, after all earlier responses.
  */
 public interface PrivateAnswer {
 
-  /** Bytes that are copied to memory. */
+  /**
+ * Returns the number of bytes that are copied into the response buffer.
+ */
   int memoryBytes();
 
   /**
-   * Bytes that stay where they are: regions of files, given to {@link Writable#writeRecords}, and
-   * buffers, given to {@link Writable#writeByteBuffer}.
-   */
+ * Returns the number of bytes that are sent without copying: file regions passed to {@link Writable#writeRecords} and buffers passed to {@link Writable#writeByteBuffer}.
+ */
   int recordsBytes();
 
   /**
-   * Writes {@link #memoryBytes()} and {@link #recordsBytes()} bytes, no fewer and no more. What is
-   * not copied must stay as it is until the socket has taken it: when the connection's next request
-   * is served, but for one-way ones, it has.
-   */
+ * Writes exactly {@link #memoryBytes()} plus {@link #recordsBytes()} bytes. Data that is not copied must remain unchanged until it has been written to the socket. That is guaranteed by the time the connection's next request, other than a one-way request, is handled.
+ */
   void write(Writable out);
 
-  /** An answer that lies in memory as a whole. */
+  /**
+ * Returns a response whose entire body is in memory.
+ */
   static PrivateAnswer of(byte[] body) {
     return new PrivateAnswer() {
       @Override

@@ -4,143 +4,190 @@ import java.nio.ByteBuffer;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Answers one of the APIs by which Milena's nodes talk to each other, on the Kafka listeners. Their
- * keys lie far above Kafka's, whose codec never sees these frames:
+ * Handles one of Milena's inter-node APIs, which are served on the Kafka listeners. Their API keys are far above Kafka's, and their frames bypass Kafka's codec:
  *
  * <pre>
  * request   int32 size | int16 key | int16 version | int32 correlation id | body
- * answer    int32 size | int32 correlation id | body
+ * response  int32 size | int32 correlation id | body
  * </pre>
  *
- * <p>A request in a version that is not served is answered as {@link io.milena.wire.ServedVersions}
- * says. Sizes do not count themselves; integers are big-endian. A connection answers these requests
- * in order with its others, one at a time; requests without an answer do not wait. A handler is
- * shared by all connections and called on the network thread of the connection, so it never blocks.
+ * <p>{@link io.milena.wire.ServedVersions} defines the response to an unsupported version. The size excludes the size field, and integers are big-endian. A connection handles these requests one at a time, in order with its other requests; one-way requests do not wait. A handler is shared by all connections and is called on the connection's network thread, so it must not block.
  */
 public interface PrivateApi {
 
-  /** Lowest key of a private API. */
+  /**
+ * The lowest inter-node API key.
+ */
   short KEY_MIN = 0x4D00;
 
-  /** Highest key of a private API, inclusive. */
+  /**
+ * The highest inter-node API key, inclusive.
+ */
   short KEY_MAX = 0x4DFF;
 
-  /** {@link io.milena.wire.PrivateClient}: what a node tells one that wants to join its cluster. */
+  /**
+ * Describes the cluster to a node that wants to join it; see {@link io.milena.wire.PrivateClient}.
+ */
   short CLUSTER_INFO = 0x4D00;
 
-  /** One round of replication, asked for by a follower's node: see the package wire.exchange. */
+  /**
+ * One round of replica fetching, requested by a follower's node; see the package {@code wire.exchange}.
+ */
   short EXCHANGE = 0x4D01;
 
-  /** What a follower's node has to say between rounds. */
+  /**
+ * A one-way update from a follower's node between fetch rounds.
+ */
   short EXCHANGE_UPDATE = 0x4D02;
 
-  /** Where clients reach the node by HTTP, if they do. */
+  /**
+ * Returns the node's advertised HTTP address, if it has one.
+ */
   short HTTP_ADDRESS = 0x4D03;
 
-  /** How the load lies on the nodes of the cluster. */
+  /**
+ * Returns the distribution of load across the nodes of the cluster.
+ */
   short CLUSTER_LOAD = 0x4D04;
 
-  /** How far consumer groups are behind in partitions that the node leads. */
+  /**
+ * Returns the consumer group lag for the partitions that the node leads.
+ */
   short BACKLOGS = 0x4D05;
 
   /**
-   * {@link io.milena.wire.PrivateServer}: what a node that looks for a cluster tells others that
-   * look for one too.
-   */
+ * Peer discovery between nodes that do not belong to a cluster yet; see {@link io.milena.wire.PrivateServer}.
+ */
   short NEWCOMER = 0x4D06;
 
-  /** What keeps replicas of the node back. */
+  /**
+ * Returns the reasons why replicas on the node are stalled.
+ */
   short HINDRANCES = 0x4D07;
 
-  /** Who a node is and where it is now. */
+  /**
+ * Exchanges the identities and current addresses of two nodes.
+ */
   short WHEREABOUTS = 0x4D08;
 
-  /** Who has transactions open, and where committed readers wait for them. */
+  /**
+ * Returns the open transactions and the partitions in which they block read_committed consumers.
+ */
   short PRODUCER_REPORT = 0x4D09;
 
-  /** A node shows that it is one of the cluster, see {@link io.milena.wire.NodeProof}. */
+  /**
+ * Authenticates a node as a member of the cluster; see {@link io.milena.wire.NodeProof}.
+ */
   short NODE_PROOF = 0x4D0A;
 
-  /** A node asks to be let into a secured cluster. */
+  /**
+ * Requests admission to a secured cluster.
+ */
   short JOIN = 0x4D0B;
 
-  /** Who uses most of the client quotas at the node. */
+  /**
+ * Returns the clients with the highest quota utilization on the node.
+ */
   short QUOTA_USES = 0x4D0C;
 
-  /** Records for the log of the schema registry, see the package wire.schema. */
+  /**
+ * Appends records to the schema registry's log; see the package {@code wire.schema}.
+ */
   short SCHEMA_APPEND = 0x4D0D;
 
-  /** A schema, for commands that write or read records by it. */
+  /**
+ * Returns a schema, for CLI commands that serialize or deserialize records.
+ */
   short SCHEMA = 0x4D0E;
 
-  /** What only the node knows of itself, its partitions and groups, for the console. */
+  /**
+ * Returns node-local state about the node, its partitions and its groups, for the console.
+ */
   short NODE_REPORT = 0x4D0F;
 
   /** The logs that the node has quarantined. */
   short QUARANTINED_LOGS = 0x4D18;
 
-  /** Whether a frame of this API key is Milena's own. */
+  /**
+ * Returns whether an API key is in the inter-node range.
+ */
   static boolean isPrivate(short key) {
     return key >= KEY_MIN && key <= KEY_MAX;
   }
 
-  /** The API that this handler serves, from {@link #KEY_MIN} to {@link #KEY_MAX}. */
+  /**
+ * Returns the API key that this handler serves, from {@link #KEY_MIN} to {@link #KEY_MAX}.
+ */
   short key();
 
-  /** Its name, for logs. */
+  /**
+ * Returns the API's name for log messages.
+ */
   String name();
 
-  /** Lowest version served. */
+  /**
+ * Returns the lowest supported version.
+ */
   short minVersion();
 
-  /** Highest version served, inclusive. */
+  /**
+ * Returns the highest supported version, inclusive.
+ */
   short maxVersion();
 
-  /** Who may ask. */
+  /**
+ * The kinds of callers that an API can be open to.
+ */
   enum Asker {
     /** Nodes of the cluster only. */
     NODE,
-    /** Also clients that may describe the cluster. */
+    /**
+ * Nodes, and clients with the DESCRIBE permission on the cluster.
+ */
     CLIENT,
     /**
-     * Whoever has logged in, where one has to: the handler minds the rights of its context, which
-     * is a {@link Caller}.
-     */
+ * Any client that has authenticated, if the listener requires it. The handler checks permissions itself using its context, which is a {@link Caller}.
+ */
     USER,
-    /** Anybody who reaches the listener: a node that is to join has no secret yet. */
+    /**
+ * Any client that has access to the listener, because a joining node does not have the cluster secret yet.
+ */
     NEWCOMER,
-    /** Anybody, also where others must log in first: the request itself shows what allows it. */
+    /**
+ * Any client, even before authentication. The request carries its own credentials.
+ */
     ANYBODY
   }
 
-  /** Who may ask. */
+  /**
+ * Returns which callers may use this API.
+ */
   default Asker askedBy() {
     return Asker.NODE;
   }
 
   /**
-   * Whether requests have no answer: such a request is served at once, also while another one waits
-   * for its answer, and what {@link #handle} returns is not looked at.
-   */
+ * Returns whether requests have no response. A one-way request is handled immediately, even while another request is pending, and the result of {@link #handle} is ignored.
+ */
   default boolean isOneWay() {
     return false;
   }
 
-  /** Whether requests are served while the node still starts; all others wait until it serves. */
+  /**
+ * Returns whether requests are handled while the node is still starting. Requests of other APIs wait until startup is complete.
+ */
   default boolean isServedAtStart() {
     return false;
   }
 
   /**
-   * Serves one request.
-   *
-   * @param version from {@link #minVersion()} to {@link #maxVersion()}
-   * @param body the request from its position to its limit, which are the handler's to move; it is
-   *     a view of a network buffer and valid during this call only
-   * @return the answer, now or later. A stage that fails closes the connection.
-   * @throws MalformedFrameException when the body is not one of this API: the connection is closed
-   *     with one log line
-   */
+ * Handles one request.
+ *
+ * @param version the request version, from {@link #minVersion()} to {@link #maxVersion()}
+ * @param body the request bytes from position to limit, both of which the handler may change. It is a view of a network buffer and is valid only during this call.
+ * @return the response. A failed stage closes the connection.
+ * @throws MalformedFrameException if the body is not a valid request of this API; the connection is closed and one line is logged
+ */
   CompletionStage<? extends PrivateAnswer> handle(
       ConnectionContext context, short version, ByteBuffer body) throws MalformedFrameException;
 }

@@ -7,16 +7,19 @@ import org.apache.kafka.common.message.SaslHandshakeRequestData;
 import org.apache.kafka.common.message.SaslHandshakeResponseData;
 
 /**
- * The login of a connection whose listener wants one (KIP-43, KIP-152). On its network thread; an
- * answer that refuses it comes late on purpose, and ends the connection.
+ * The SASL authentication of one connection (KIP-43, KIP-152). Methods are called on its network thread. A failure response is deliberately delayed, and then the connection is closed.
  */
 public interface SaslLogin {
 
-  /** Agrees on a mechanism, for the first login or for another (KIP-368). */
+  /**
+ * Negotiates the mechanism for the initial authentication or a re-authentication (KIP-368).
+ */
   CompletionStage<SaslHandshakeResponseData> handshake(
       ConnectionContext connection, SaslHandshakeRequestData request, short version);
 
-  /** Takes the next token of the client and gives the server's. */
+  /**
+ * Evaluates the client's next SASL token and returns the server's.
+ */
   CompletionStage<SaslAuthenticateResponseData> authenticate(
       ConnectionContext connection, SaslAuthenticateRequestData request);
 }

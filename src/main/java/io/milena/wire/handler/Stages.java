@@ -8,21 +8,24 @@ import java.util.function.Supplier;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** Waiting for stages, as handlers do. */
+/**
+ * Utilities for handlers that wait for completion stages.
+ */
 public final class Stages {
 
-  /** What clients are told when a change was not decided in time. */
+  /**
+ * The error message for a metadata change that timed out.
+ */
   public static final String TIMED_OUT =
-      "The metadata group did not decide in time; the change may still be made: look before you"
-          + " repeat it.";
+      "Timed out waiting for the metadata quorum. The change may still be applied, so check before you retry.";
 
   private Stages() {}
 
   /**
-   * The stage, or what stands in for it once the time is up; the stage itself goes on.
-   *
-   * @param timeoutMs 0 or more
-   */
+ * Returns a stage that completes with the given stage's result, or with a fallback value after a timeout. The given stage is not cancelled.
+ *
+ * @param timeoutMs the timeout in milliseconds, 0 or more
+ */
   public static <T> CompletionStage<T> within(
       RequestContext context, long timeoutMs, CompletionStage<T> stage, Supplier<T> onTimeout) {
     CompletableFuture<T> result = new CompletableFuture<>();
@@ -43,19 +46,25 @@ public final class Stages {
     return result;
   }
 
-  /** Completes with all results, in their order, once the last is there. */
+  /**
+ * Returns a stage that completes with the results of all stages, in order.
+ */
   public static <T> CompletionStage<List<T>> all(List<CompletableFuture<T>> stages) {
     return CompletableFuture.allOf(stages.toArray(CompletableFuture[]::new))
         .thenApply(_ -> stages.stream().map(CompletableFuture::join).toList());
   }
 
-  /** What to tell a client of a failure of a stage. */
+  /**
+ * Returns the error message for the client when a stage has failed.
+ */
   public static String reasonOf(Throwable failure) {
     Errors error = errorOf(failure);
     return error == Errors.REQUEST_TIMED_OUT ? TIMED_OUT : error.message();
   }
 
-  /** Kafka's error for a failure of a stage. */
+  /**
+ * Returns the Kafka error that corresponds to a stage's failure.
+ */
   public static Errors errorOf(Throwable failure) {
     Throwable cause =
         failure instanceof CompletionException wrapped && wrapped.getCause() != null
@@ -64,7 +73,9 @@ public final class Stages {
     return Errors.forException(cause);
   }
 
-  /** An error's message as responses carry it: null when there is nothing to say. */
+  /**
+ * Returns the error message for a response, or null if there is no error or the message is empty.
+ */
   public static @Nullable String messageOf(Errors error, String message) {
     return error == Errors.NONE || message.isEmpty() ? null : message;
   }

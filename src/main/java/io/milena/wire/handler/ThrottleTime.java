@@ -4,7 +4,9 @@ import java.lang.reflect.Method;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.jspecify.annotations.Nullable;
 
-/** The field {@code throttle_time_ms}, which nearly every answer has and no common type. */
+/**
+ * Sets the {@code throttle_time_ms} field, which most response classes have but no common interface declares.
+ */
 public final class ThrottleTime {
 
   private static final ClassValue<@Nullable Method> SETTERS =
@@ -21,7 +23,9 @@ public final class ThrottleTime {
 
   private ThrottleTime() {}
 
-  /** Tells a client how long it has to wait, if this answer can. */
+  /**
+ * Sets the throttle time of a response, if it has that field.
+ */
   public static void set(ApiMessage answer, int throttleMs) {
     Method setter = SETTERS.get(answer.getClass());
     if (setter != null) {

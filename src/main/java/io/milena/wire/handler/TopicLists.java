@@ -8,19 +8,18 @@ import java.util.function.BinaryOperator;
 import java.util.function.Function;
 
 /**
- * Lists of topics with something for each partition, as most messages have them. Clients keep one
- * entry a topic, the last: in an answer each topic must be there once.
+ * Utilities for the per-topic lists of partitions that most messages contain. Clients use only the last entry for a topic, so each topic must appear only once in a response.
  */
 public final class TopicLists {
 
   private TopicLists() {}
 
   /**
-   * The list with each topic once, where it came first.
-   *
-   * @param key by which two entries are of one topic: its name or its id
-   * @param merge an entry with the partitions of both
-   */
+ * Merges duplicate topic entries, preserving the order of first occurrence.
+ *
+ * @param key returns the name or ID that identifies an entry's topic
+ * @param merge returns an entry with the partitions of both arguments
+ */
   public static <T> List<T> once(List<T> topics, Function<T, Object> key, BinaryOperator<T> merge) {
     if (topics.size() < 2) {
       return topics;
@@ -30,7 +29,9 @@ public final class TopicLists {
     return merged.size() == topics.size() ? topics : new ArrayList<>(merged.values());
   }
 
-  /** Both lists in one. */
+  /**
+ * Returns the concatenation of two lists.
+ */
   public static <P> List<P> concat(List<P> first, List<P> second) {
     List<P> all = new ArrayList<>(first.size() + second.size());
     all.addAll(first);

@@ -1,6 +1,5 @@
 /**
- * What the handlers of all APIs share: the request and its connection, who leads a partition,
- * waiting. The handlers are in the packages below, by what they are about.
+ * Interfaces and utilities shared by all request handlers: request and connection contexts, leader lookup and asynchronous waiting. The handlers are in the subpackages, grouped by subject.
  */
 @NullMarked
 package io.milena.wire.handler;

@@ -16,7 +16,9 @@ import org.apache.kafka.common.message.AlterConfigsResponseData.AlterConfigsReso
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 
-/** AlterConfigs: replaces every override of a resource by the ones given (KIP-133). */
+/**
+ * Handles AlterConfigs, which replaces all overrides of a resource with the given ones (KIP-133).
+ */
 public final class AlterConfigsHandler implements ApiHandler {
 
   private final ConfigAlteration alteration;

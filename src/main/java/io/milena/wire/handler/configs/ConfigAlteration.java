@@ -23,7 +23,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What AlterConfigs and IncrementalAlterConfigs share: from a translated request to its results.
+ * The logic shared by AlterConfigs and IncrementalAlterConfigs: it authorizes, validates and submits the changes, and collects the results.
  */
 final class ConfigAlteration {
 
@@ -36,9 +36,11 @@ final class ConfigAlteration {
   }
 
   /**
-   * @param type code of {@link ConfigResource.Type} as the client sent it
-   * @param refusal why the metadata group cannot be asked for it, empty if it can
-   */
+ * The requested changes to one resource.
+ *
+ * @param type the {@link ConfigResource.Type} code that the client sent
+ * @param refusal the reason why the changes cannot be submitted to the metadata quorum, or an empty string if they can
+ */
   record Item(byte type, String name, List<ConfigChange> changes, String refusal) {
 
     private ConfigChanges toChanges(boolean replaceAll) {
@@ -47,7 +49,9 @@ final class ConfigAlteration {
     }
   }
 
-  /** Result of an item, of the same type and name. */
+  /**
+ * The result for the item with the same type and name.
+ */
   private record Result(byte type, String name, Errors error, String message) {}
 
   /**
@@ -100,7 +104,9 @@ final class ConfigAlteration {
         });
   }
 
-  /** What this node refuses by itself. Rights come first: no file is read for who has none. */
+  /**
+ * Runs the local checks and returns the error, if any. Authorization comes first, so that no file is read for an unauthorized client.
+ */
   private CompletionStage<Optional<Result>> refusal(
       RequestContext context, Item item, boolean replaceAll) {
     ConfigResource.Type type = ConfigResource.Type.forId(item.type());
@@ -153,7 +159,9 @@ final class ConfigAlteration {
         });
   }
 
-  /** With the values of what is known to be no secret. */
+  /**
+ * Describes changes for the audit log. Values are shown only for known settings that are not passwords.
+ */
   private static String inWords(ConfigResource resource, List<ConfigChange> changes) {
     return changes.stream()
         .map(change -> {

@@ -6,15 +6,18 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * What only the node that is asked can tell of a change, such as whether the files that it names
- * are of use. All else is for the metadata group to judge.
+ * Validates the aspects of a configuration change that only the receiving node can check, such as whether the files it names are usable. The metadata quorum validates everything else.
  */
 @FunctionalInterface
 public interface ConfigCheck {
 
-  /** Refuses nothing. */
+  /**
+ * A check that accepts every change.
+ */
   ConfigCheck NONE = _ -> CompletableFuture.completedStage(Optional.empty());
 
-  /** Why the changes must not be made, for the client; empty if they may. Does not block. */
+  /**
+ * Returns the error message for the client if the changes must be rejected, otherwise empty. Does not block.
+ */
   CompletionStage<Optional<String>> refusal(ConfigChanges changes);
 }

@@ -7,12 +7,16 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.Resource;
 import org.apache.kafka.common.resource.ResourceType;
 
-/** Whose rights a configuration goes by: those of its topic or group, else of the cluster. */
+/**
+ * Authorizes access to configurations. Topic and group configurations use the ACLs of that resource, and all others use the cluster's.
+ */
 final class ConfigRights {
 
   private ConfigRights() {}
 
-  /** NONE if the client may do this; types that there are not have no rights. */
+  /**
+ * Returns NONE if the client may perform the operation. Unknown resource types are not checked.
+ */
   static Errors check(
       RequestContext context, AclOperation operation, ConfigResource.Type type, String name) {
     return switch (type) {

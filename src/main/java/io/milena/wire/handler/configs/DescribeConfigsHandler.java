@@ -33,12 +33,13 @@ import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigSource;
 import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigType;
 
 /**
- * DescribeConfigs: what holds for topics, this node, the default of all nodes, and consumer groups,
- * and where it comes from (KIP-133, KIP-226, KIP-569).
+ * Handles DescribeConfigs, which returns the effective values and their sources for topics, this node, the cluster-wide node defaults and consumer groups (KIP-133, KIP-226, KIP-569).
  */
 public final class DescribeConfigsHandler implements ApiHandler {
 
-  /** Of a subscription that does not exist, as Kafka shows one: its defaults (KIP-714). */
+  /**
+ * The default values that Kafka returns for a client metrics subscription that does not exist (KIP-714).
+ */
   private static final List<EffectiveConfig> NO_CLIENT_METRICS =
       List.of(
           config("interval.ms", "300000", ConfigSource.DEFAULT_CONFIG, ConfigDef.Type.INT),
@@ -50,8 +51,10 @@ public final class DescribeConfigsHandler implements ApiHandler {
   private final Supplier<Map<String, String>> logLevels;
 
   /**
-   * @param logLevels of this node's loggers, by name
-   */
+ * Creates the handler.
+ *
+ * @param logLevels supplies the levels of this node's loggers, by logger name
+ */
   public DescribeConfigsHandler(
       MetadataService metadata, NodeIdentity node, Supplier<Map<String, String>> logLevels) {
     this.metadata = metadata;
@@ -115,8 +118,10 @@ public final class DescribeConfigsHandler implements ApiHandler {
   }
 
   /**
-   * @throws ApiException for a resource that is not there or has no configuration here
-   */
+ * Returns the effective configuration of a resource.
+ *
+ * @throws ApiException if the resource does not exist or this node cannot describe it
+ */
   private List<EffectiveConfig> describe(MetadataImage image, DescribeConfigsResource resource) {
     String name = resource.resourceName();
     return switch (ConfigResource.Type.forId(resource.resourceType())) {

@@ -17,7 +17,9 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.jspecify.annotations.Nullable;
 
-/** IncrementalAlterConfigs: sets, deletes, appends to and subtracts from overrides (KIP-339). */
+/**
+ * Handles IncrementalAlterConfigs, which sets, deletes, appends to and subtracts from overrides (KIP-339).
+ */
 public final class IncrementalAlterConfigsHandler implements ApiHandler {
 
   private final ConfigAlteration alteration;

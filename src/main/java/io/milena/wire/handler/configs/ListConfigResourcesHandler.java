@@ -18,8 +18,7 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * ListConfigResources: what DescribeConfigs can be asked about (KIP-1142). Version 0 asked for
- * client metrics subscriptions only (KIP-714), of which there are none.
+ * Handles ListConfigResources, which lists the resources that DescribeConfigs can describe (KIP-1142). Version 0 lists only client metrics subscriptions (KIP-714), of which there are none.
  */
 public final class ListConfigResourcesHandler implements ApiHandler {
 

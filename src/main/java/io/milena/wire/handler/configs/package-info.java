@@ -1,4 +1,6 @@
-/** The APIs about configurations. */
+/**
+ * Handlers for the configuration APIs.
+ */
 @NullMarked
 package io.milena.wire.handler.configs;
 

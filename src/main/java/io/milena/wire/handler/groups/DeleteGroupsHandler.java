@@ -20,7 +20,9 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
-/** DeleteGroups: groups without members, each for itself (KIP-229). */
+/**
+ * Handles DeleteGroups, which deletes empty groups (KIP-229). Each group succeeds or fails independently.
+ */
 public final class DeleteGroupsHandler implements ApiHandler {
 
   private final GroupCoordinator coordinator;

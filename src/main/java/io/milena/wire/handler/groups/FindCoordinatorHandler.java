@@ -21,10 +21,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * FindCoordinator: which node coordinates a group or a transactional id, from version 4 several
- * (KIP-699). The first one to ask causes the coordinator's topic to be created, and is answered
- * once it is. Share groups are not supported: INVALID_REQUEST, as Kafka says without a share
- * coordinator.
+ * Handles FindCoordinator, which returns the coordinator of a group or transactional ID, or of several from version 4 (KIP-699). The first request creates the coordinator's internal topic and waits for it. Share groups are not supported and return INVALID_REQUEST, as in Kafka without a share coordinator.
  */
 public final class FindCoordinatorHandler implements ApiHandler {
 
@@ -33,7 +30,9 @@ public final class FindCoordinatorHandler implements ApiHandler {
   private static final byte TRANSACTION = 1;
   private static final int NO_NODE = -1;
 
-  /** By key type. */
+  /**
+ * The coordinator topics, by key type.
+ */
   private final Map<Byte, CoordinatorTopic> topics;
 
   public FindCoordinatorHandler(CoordinatorTopic groups, CoordinatorTopic transactions) {
@@ -88,7 +87,7 @@ public final class FindCoordinatorHandler implements ApiHandler {
     CoordinatorTopic topic = topics.get(keyType);
     if (topic == null) {
       return refuse(key, Errors.INVALID_REQUEST)
-          .setErrorMessage("Nothing of key type " + keyType + " is coordinated here.");
+          .setErrorMessage("Unsupported coordinator key type " + keyType + ".");
     }
     Errors refusal = check(context, keyType, key);
     if (refusal != Errors.NONE) {

@@ -5,12 +5,16 @@ import io.milena.metadata.command.MetadataService;
 import io.milena.wire.handler.ApiHandler;
 import java.util.List;
 
-/** The handlers of the group APIs, one for each. */
+/**
+ * Creates the handlers of the group APIs.
+ */
 public final class GroupHandlers {
 
   private GroupHandlers() {}
 
-  /** All of them, over one coordinator, but for FindCoordinator. */
+  /**
+ * Returns the handlers of all group APIs except FindCoordinator.
+ */
   public static List<ApiHandler> all(GroupCoordinator coordinator, MetadataService metadata) {
     return List.of(
         new JoinGroupHandler(coordinator),

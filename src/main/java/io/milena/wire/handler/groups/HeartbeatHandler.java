@@ -13,7 +13,9 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
-/** Heartbeat: a member is alive, and hears of rebalances. */
+/**
+ * Handles Heartbeat, which renews a member's session and notifies it of a rebalance.
+ */
 public final class HeartbeatHandler implements ApiHandler {
 
   private final GroupCoordinator coordinator;

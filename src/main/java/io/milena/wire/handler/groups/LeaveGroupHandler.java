@@ -16,7 +16,9 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
-/** LeaveGroup: a member leaves, or (from version 3) an administrator removes several. */
+/**
+ * Handles LeaveGroup, with which a member leaves or, from version 3, an administrator removes several members.
+ */
 public final class LeaveGroupHandler implements ApiHandler {
 
   private static final short FIRST_VERSION_WITH_MEMBERS = 3;

@@ -18,7 +18,9 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
-/** ListGroups: the groups that this node coordinates, by state and type (KIP-518, KIP-848). */
+/**
+ * Handles ListGroups, which lists the groups that this node coordinates, filtered by state and type (KIP-518, KIP-848).
+ */
 public final class ListGroupsHandler implements ApiHandler {
 
   private final GroupCoordinator coordinator;
@@ -64,7 +66,9 @@ public final class ListGroupsHandler implements ApiHandler {
     return CompletableFuture.completedFuture(response.setGroups(groups));
   }
 
-  /** No filter lets everything pass. */
+  /**
+ * Returns whether a value matches a filter. An empty filter matches everything.
+ */
   private static boolean matches(Set<String> filter, String value) {
     return filter.isEmpty() || filter.contains(value.toLowerCase(Locale.ROOT));
   }

@@ -20,7 +20,9 @@ import org.apache.kafka.common.message.OffsetCommitResponseData.OffsetCommitResp
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
-/** Commits of offsets, as OffsetCommit and TxnOffsetCommit have them: for topics that there are. */
+/**
+ * The topic validation and authorization shared by OffsetCommit and TxnOffsetCommit.
+ */
 public final class OffsetCommits {
 
   private final MetadataService metadata;
@@ -30,11 +32,11 @@ public final class OffsetCommits {
   }
 
   /**
-   * Commits the offsets of topics that there are and that the client may read.
-   *
-   * @param byId whether the client names topics by id (KIP-848)
-   * @param coordinator does so, unless nothing is left
-   */
+ * Commits the offsets of the partitions that exist and that the client may read.
+ *
+ * @param byId whether the client identifies topics by ID (KIP-848)
+ * @param coordinator commits the valid offsets; not called if there are none
+ */
   public CompletionStage<OffsetCommitResponseData> commit(
       RequestContext context,
       OffsetCommitRequestData data,

@@ -23,7 +23,9 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
-/** OffsetDelete: forgets committed offsets of topics the group does not subscribe to (KIP-496). */
+/**
+ * Handles OffsetDelete, which deletes committed offsets of topics that the group is not subscribed to (KIP-496).
+ */
 public final class OffsetDeleteHandler implements ApiHandler {
 
   private final GroupCoordinator coordinator;

@@ -30,8 +30,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * OffsetFetch: one group, from version 8 several; topics by name, from version 10 by id (KIP-709,
- * KIP-848).
+ * Handles OffsetFetch for one group or, from version 8, several (KIP-709). Topics are identified by name or, from version 10, by ID (KIP-848).
  */
 public final class OffsetFetchHandler implements ApiHandler {
 
@@ -92,7 +91,9 @@ public final class OffsetFetchHandler implements ApiHandler {
     }
   }
 
-  /** What a group has committed, of topics that the client may know of. */
+  /**
+ * Returns a group's committed offsets for the topics that the client may describe.
+ */
   private CompletionStage<OffsetFetchResponseGroup> fetch(
       RequestContext context, OffsetFetchRequestGroup group, boolean requireStable, boolean byId) {
     GroupRequest.FetchOffsets request = new GroupRequest.FetchOffsets(group, requireStable);
@@ -137,7 +138,7 @@ public final class OffsetFetchHandler implements ApiHandler {
               told.add(topic.setTopicId(found.id()));
             } else if (!byId || !topic.topicId().equals(Uuid.ZERO_UUID)) {
               told.add(topic);
-            } // Offsets of a topic that is gone cannot be told by id.
+            } // A deleted topic has no ID to report its offsets under.
           }
           told.addAll(refused);
           return response.setTopics(told);
@@ -160,7 +161,9 @@ public final class OffsetFetchHandler implements ApiHandler {
     return answer;
   }
 
-  /** Null topics ask for all; before version 2 that could not be asked, and empty was empty. */
+  /**
+ * Converts a single-group request. From version 2, a null topic list requests all topics; before that, it is treated as empty.
+ */
   private static OffsetFetchRequestGroup singleGroup(OffsetFetchRequestData data, short version) {
     OffsetFetchRequestGroup group = new OffsetFetchRequestGroup().setGroupId(data.groupId());
     if (data.topics() == null && version >= FIRST_VERSION_WITH_GROUP_ERROR) {
@@ -180,7 +183,9 @@ public final class OffsetFetchHandler implements ApiHandler {
     return group;
   }
 
-  /** Version 1 has no error of the group: each partition that was asked for carries it. */
+  /**
+ * Builds a single-group response. Version 1 has no group-level error, so each requested partition carries it.
+ */
   private static OffsetFetchResponseData ofSingleGroup(
       OffsetFetchRequestData request, OffsetFetchResponseGroup group, short version) {
     OffsetFetchResponseData response = new OffsetFetchResponseData();

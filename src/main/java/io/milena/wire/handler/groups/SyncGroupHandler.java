@@ -13,7 +13,9 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
-/** SyncGroup: the leader brings the assignment, everyone takes their part of it. */
+/**
+ * Handles SyncGroup, in which the group leader submits the assignment and each member receives its share.
+ */
 public final class SyncGroupHandler implements ApiHandler {
 
   private static final short FIRST_VERSION_WITH_PROTOCOL = 5;

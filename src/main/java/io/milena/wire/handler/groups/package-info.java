@@ -1,4 +1,6 @@
-/** The APIs of consumer groups. */
+/**
+ * Handlers for the consumer group APIs.
+ */
 @NullMarked
 package io.milena.wire.handler.groups;
 

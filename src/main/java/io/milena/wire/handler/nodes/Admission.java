@@ -11,12 +11,12 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 
 /**
- * What a secured cluster answers a node that wants to join.
+ * The response of a secured cluster to a node's join request.
  *
- * @param refusal why it is not let in, for people; empty if it is
- * @param authority key and certificate of the cluster's authority, as text (RFC 7468)
- * @param trusted certificates of whom nodes trust at each other's listeners, likewise
- * @param cluster with its secret; nothing else is there for who is refused
+ * @param refusal a human-readable reason for rejecting the node, or an empty string if it is admitted
+ * @param authority the private key and certificate of the cluster's CA, in PEM format (RFC 7468)
+ * @param trusted the certificates that nodes trust on each other's listeners, in PEM format
+ * @param cluster the cluster information, including the cluster secret. A rejected node receives only the reason.
  */
 public record Admission(
     String refusal, String authority, String trusted, Optional<ClusterInfo> cluster) {
@@ -25,7 +25,9 @@ public record Admission(
     return new Admission(why, "", "", Optional.empty());
   }
 
-  /** As an answer to JOIN, version 0: refusal, authority, trusted (UTF), {@link ClusterInfo}. */
+  /**
+ * Encodes this as a version 0 JOIN response: the rejection reason, the CA and the trusted certificates as UTF strings, then the {@link ClusterInfo}.
+ */
   byte[] encode() {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try (DataOutputStream out = new DataOutputStream(bytes)) {
@@ -42,10 +44,10 @@ public record Admission(
   }
 
   /**
-   * Reads {@link #encode}'s bytes.
-   *
-   * @throws IOException where they are something else
-   */
+ * Decodes the output of {@link #encode}.
+ *
+ * @throws IOException if the bytes are malformed
+ */
   public static Admission decode(ByteBuffer body) throws IOException {
     byte[] bytes = new byte[body.remaining()];
     body.get(bytes);

@@ -18,8 +18,7 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 
 /**
- * AlterReplicaLogDirs: has replicas of this node moved to other log directories (KIP-113). The
- * answer says that a move has begun; DescribeLogDirs shows how far it is.
+ * Handles AlterReplicaLogDirs, which moves local replicas to other log directories (KIP-113). The response only confirms that a move has started; DescribeLogDirs shows its progress.
  */
 public final class AlterReplicaLogDirsHandler implements ApiHandler {
 

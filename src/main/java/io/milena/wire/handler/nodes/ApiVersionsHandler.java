@@ -23,8 +23,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ApiVersionsRequest;
 
 /**
- * ApiVersions (KIP-35, KIP-511, KIP-584, KIP-1242): which APIs, versions and features this node
- * serves, and whether it is the node that the client means.
+ * Handles ApiVersions (KIP-35, KIP-511, KIP-584, KIP-1242). It lists the APIs, versions and features that this node supports, and checks that the client reached the intended cluster and node.
  */
 public final class ApiVersionsHandler implements ApiHandler {
   private final List<ApiVersion> served;
@@ -33,11 +32,13 @@ public final class ApiVersionsHandler implements ApiHandler {
   private final int nodeId;
 
   /**
-   * @param others the handlers of all other APIs: what is advertised
-   * @param features asked for each answer; only what works
-   * @param clusterId of this cluster
-   * @param nodeId of this node
-   */
+ * Creates the handler.
+ *
+ * @param others the handlers of all other APIs, which are advertised
+ * @param features supplies the implemented features; called for each response
+ * @param clusterId the ID of this cluster
+ * @param nodeId the ID of this node
+ */
   public ApiVersionsHandler(
       Collection<? extends ApiHandler> others,
       Supplier<Features> features,
@@ -80,7 +81,9 @@ public final class ApiVersionsHandler implements ApiHandler {
     return CompletableFuture.completedFuture(answer(features.get(), context.apiVersion()));
   }
 
-  /** As in Kafka, this names the versions of ApiVersions alone (KIP-511). */
+  /**
+ * As in Kafka, the response lists only the versions of ApiVersions itself (KIP-511).
+ */
   @Override
   public ApiMessage answerToUnsupportedVersion() {
     return failure(Errors.UNSUPPORTED_VERSION).setApiKeys(keys(List.of(advertised(this))));
@@ -95,7 +98,7 @@ public final class ApiVersionsHandler implements ApiHandler {
     SupportedFeatureKeyCollection supported = new SupportedFeatureKeyCollection();
     FinalizedFeatureKeyCollection finalized = new FinalizedFeatureKeyCollection();
     for (Feature feature : current.features()) {
-      // Clients before version 4 refuse an answer with a range from 0 (KAFKA-17011).
+      // Clients before version 4 reject a response with a minimum version of 0 (KAFKA-17011).
       if (feature.minVersion() > 0 || version >= 4) {
         supported.add(
             new SupportedFeatureKey()
@@ -121,14 +124,18 @@ public final class ApiVersionsHandler implements ApiHandler {
     return new ApiVersionsResponseData().setErrorCode(error.code());
   }
 
-  /** A collection links its elements, so each answer needs its own. */
+  /**
+ * Copies the versions, because the collection links its elements and cannot share them between responses.
+ */
   private static ApiVersionCollection keys(List<ApiVersion> versions) {
     ApiVersionCollection keys = new ApiVersionCollection(versions.size());
     versions.forEach(version -> keys.add(version.duplicate()));
     return keys;
   }
 
-  /** Produce is advertised from 0 for librdkafka, which looks for old versions (KAFKA-18659). */
+  /**
+ * Returns the advertised version range. Produce is advertised from version 0, which librdkafka requires (KAFKA-18659).
+ */
   private static ApiVersion advertised(ApiHandler handler) {
     short min =
         handler.api() == ApiKeys.PRODUCE
@@ -141,22 +148,22 @@ public final class ApiVersionsHandler implements ApiHandler {
   }
 
   /**
-   * The features of the cluster (KIP-584).
-   *
-   * @param epoch grows with each change; -1 when not known
-   * @param features by name
-   */
+ * The features of the cluster (KIP-584).
+ *
+ * @param epoch increases with each change, or -1 if unknown
+ * @param features the features, by name
+ */
   public record Features(long epoch, List<Feature> features) {
     public static final Features NONE = new Features(-1, List.of());
   }
 
   /**
-   * A feature.
-   *
-   * @param name such as {@code group.version}
-   * @param minVersion lowest level this node can work at
-   * @param maxVersion highest level this node can work at, inclusive
-   * @param finalizedLevel level the cluster works at; 0 when the feature is off
-   */
+ * A versioned feature.
+ *
+ * @param name the feature name, such as {@code group.version}
+ * @param minVersion the lowest level that this node supports
+ * @param maxVersion the highest level that this node supports, inclusive
+ * @param finalizedLevel the cluster's finalized level, or 0 if the feature is disabled
+ */
   public record Feature(String name, short minVersion, short maxVersion, short finalizedLevel) {}
 }

@@ -22,9 +22,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * AddRaftVoter and RemoveRaftVoter: which nodes vote in the metadata group (KIP-853). A node that
- * does not vote follows the group's log all the same. The endpoints that AddRaftVoter names are not
- * needed: a node is registered with its own.
+ * Handles AddRaftVoter and RemoveRaftVoter, which change the voters of the metadata quorum (KIP-853). A node that is not a voter still replicates the metadata log. The endpoints in AddRaftVoter are ignored, because each node registers its own.
  */
 public final class ChangeVoterHandlers {
 
@@ -34,7 +32,9 @@ public final class ChangeVoterHandlers {
     this.metadata = metadata;
   }
 
-  /** Both of them. */
+  /**
+ * Returns the handlers of both APIs.
+ */
   public static List<ApiHandler> all(MetadataService metadata) {
     ChangeVoterHandlers shared = new ChangeVoterHandlers(metadata);
     return List.of(new Add(shared), new Remove(shared));
@@ -48,7 +48,7 @@ public final class ChangeVoterHandlers {
       return CompletableFuture.completedStage(
           new MetadataReply.Done(
               Errors.INCONSISTENT_CLUSTER_ID,
-              "This is cluster " + own + ", the request is for " + clusterId));
+              "The cluster ID is " + own + ", but the request is for cluster " + clusterId));
     }
     return metadata
         .submit(command)

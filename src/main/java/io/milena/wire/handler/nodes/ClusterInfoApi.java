@@ -9,15 +9,19 @@ import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** CLUSTER_INFO: tells a node that wants to join which cluster this is and where its nodes are. */
+/**
+ * Handles CLUSTER_INFO, which gives a joining node the cluster's identity and the addresses of its nodes.
+ */
 public final class ClusterInfoApi implements PrivateApi {
 
   private final MetadataService metadata;
   private final String secret;
 
   /**
-   * @param secret of the cluster, told to whoever asks; empty for a cluster that keeps it
-   */
+ * Creates the handler.
+ *
+ * @param secret the cluster secret to return to every caller, or an empty string if the cluster does not disclose it
+ */
   public ClusterInfoApi(MetadataService metadata, String secret) {
     this.metadata = metadata;
     this.secret = secret;

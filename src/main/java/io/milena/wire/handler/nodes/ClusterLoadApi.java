@@ -10,7 +10,9 @@ import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** CLUSTER_LOAD: how the load lies on the nodes, and which leaders were placed for its sake. */
+/**
+ * Handles CLUSTER_LOAD, which reports the load on each node and the leaders that were moved to balance it.
+ */
 public final class ClusterLoadApi implements PrivateApi {
 
   /** The only version. */

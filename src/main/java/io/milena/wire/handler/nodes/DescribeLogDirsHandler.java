@@ -26,7 +26,7 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * DescribeLogDirs: the directories of this node, and what its replicas take up (KIP-113, KIP-827).
+ * Handles DescribeLogDirs, which returns this node's log directories and the sizes of their replicas (KIP-113, KIP-827).
  */
 public final class DescribeLogDirsHandler implements ApiHandler {
 
@@ -79,7 +79,9 @@ public final class DescribeLogDirsHandler implements ApiHandler {
     return response;
   }
 
-  /** Those that are on this node; null asks for all of them. */
+  /**
+ * Returns the requested replicas that exist on this node. A null topic list requests all of them.
+ */
   private Collection<? extends Replica> asked(DescribeLogDirsRequestData request) {
     if (request.topics() == null) {
       return replicas.all();
@@ -132,7 +134,7 @@ public final class DescribeLogDirsHandler implements ApiHandler {
     return new DescribeLogDirsPartition()
         .setPartitionIndex(partition.partition())
         .setPartitionSize(view.log().sizeBytes())
-        // A follower knows the leader's high watermark before it has the records below it.
+        // A follower can learn the leader's high watermark before it has the records below it.
         .setOffsetLag(Math.max(0, view.highWatermark() - view.log().logEndOffset()))
         .setIsFutureKey(false);
   }

@@ -31,9 +31,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * DescribeQuorum: who votes in the metadata group and who follows it, and how far each is, as its
- * leader sees it (KIP-595, KIP-836, KIP-853). Kafka's tools know the group as the one partition of
- * {@code __cluster_metadata}; its offsets are our log's indexes.
+ * Handles DescribeQuorum, which returns the leader's view of the metadata quorum's voters and observers and their progress (KIP-595, KIP-836, KIP-853). Kafka's tools address the quorum as the single partition of {@code __cluster_metadata}, and Raft log indexes are reported as its offsets.
  */
 public final class DescribeQuorumHandler implements ApiHandler {
 
@@ -45,8 +43,10 @@ public final class DescribeQuorumHandler implements ApiHandler {
   private final Clock clock;
 
   /**
-   * @param status asks the metadata leader
-   */
+ * Creates the handler.
+ *
+ * @param status queries the metadata leader for its status
+ */
   public DescribeQuorumHandler(
       MetadataService metadata, Supplier<CompletionStage<LeaderStatus>> status, Clock clock) {
     this.metadata = metadata;
@@ -115,7 +115,7 @@ public final class DescribeQuorumHandler implements ApiHandler {
             .setErrorCode(Errors.LEADER_NOT_AVAILABLE.code())
             .setErrorMessage(
                 answer == null
-                    ? "The metadata leader does not answer: ask again"
+                    ? "The metadata leader did not respond: try again"
                     : whoIsNeeded(answer.status().membership().voters()))
             .setLeaderId(HardState.NOBODY)
             .setLeaderEpoch(answer == null ? 0 : answer.status().epoch());
@@ -123,7 +123,7 @@ public final class DescribeQuorumHandler implements ApiHandler {
   }
 
   private static String whoIsNeeded(Set<Integer> voters) {
-    return "The metadata group has no leader: %d of its voters (%s) must be running"
+    return "The metadata quorum has no leader: %d of its voters (%s) must be running"
         .formatted(
             voters.size() / 2 + 1,
             voters.stream()
@@ -194,7 +194,7 @@ public final class DescribeQuorumHandler implements ApiHandler {
     long heardMs = silentMs == null ? UNKNOWN : nowMs - silentMs;
     boolean isCaughtUp = peer != null && peer.matchIndex() >= raft.last().index();
     return state
-        // A leader does not know what a node has that has not answered since it leads.
+        // The leader does not know the log end of a node that has not responded in this epoch.
         .setLogEndOffset(peer == null || peer.matchIndex() == 0 ? UNKNOWN : peer.matchIndex() + 1)
         .setLastFetchTimestamp(heardMs)
         .setLastCaughtUpTimestamp(isCaughtUp ? heardMs : UNKNOWN);

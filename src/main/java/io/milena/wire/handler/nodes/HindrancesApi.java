@@ -17,15 +17,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * HINDRANCES: what keeps replicas of this node back, which only it knows. Published views say which
- * high watermarks stand still; only the leaders of those are asked whom they wait for.
+ * Handles HINDRANCES, which reports why replicas on this node are stalled. Published replica views show which high watermarks are stalled, and only those leaders are queried for the followers that they are waiting for.
  */
 public final class HindrancesApi implements PrivateApi {
 
   /** The only version. */
   public static final short VERSION = 0;
 
-  /** A high watermark below the end of its log that does not move meanwhile stands still. */
+  /**
+ * A high watermark below the log end offset counts as stalled if it does not advance within this time.
+ */
   private static final long STANDS_STILL_MS = 500;
 
   private final int nodeId;

@@ -26,16 +26,16 @@ import java.util.function.Function;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * JOIN: makes whoever shows a {@link JoinToken} a node of a secured cluster, which is told all that
- * nodes know. A token is good once. The request has its id and its secret (UTF).
+ * Handles JOIN, which admits a node that presents a {@link JoinToken} to a secured cluster and gives it the credentials that all nodes share. A token can be used once. The request contains the token's ID and secret as UTF strings.
  */
 public final class JoinApi implements PrivateApi {
 
   private static final String REFUSAL =
-      "the token has been used, has expired, or is not of this cluster: make another with"
-          + " 'bin/milena token' on one of its nodes";
+      "the token has already been used, has expired, or belongs to another cluster: create a new one with 'bin/milena token' on a node of the cluster";
 
-  /** Anybody may ask, and the log is not to be filled by that. */
+  /**
+ * Rejections are logged at most once per interval, so that unauthenticated clients cannot flood the log.
+ */
   private static final long LINE_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private final MetadataService metadata;
@@ -46,10 +46,11 @@ public final class JoinApi implements PrivateApi {
   private final AtomicLong nextLineNanos;
 
   /**
-   * @param admission gives who is let in what it needs beside the addresses of the nodes; reads
-   *     files
-   * @param files runs that
-   */
+ * Creates the handler.
+ *
+ * @param admission builds the response for an admitted node by adding credentials to the node addresses; it reads files
+ * @param files the executor for that function
+ */
   public JoinApi(
       MetadataService metadata,
       TokenSecret tokens,
@@ -105,7 +106,7 @@ public final class JoinApi implements PrivateApi {
       id = in.readUTF();
       secret = in.readUTF();
     } catch (IOException wrong) {
-      throw new MalformedFrameException("JOIN has no token");
+      throw new MalformedFrameException("the JOIN request contains no token");
     }
     DelegationToken known = metadata.image().security().delegationTokens().get(id);
     if (known == null
@@ -119,10 +120,10 @@ public final class JoinApi implements PrivateApi {
         .submit(new MetadataCommand.ChangeDelegationToken(id, Optional.empty()))
         .thenApplyAsync(
             reply -> {
-              if (reply.error() != Errors.NONE) { // another node has just used it
+              if (reply.error() != Errors.NONE) { // Another node has just used the token.
                 return Admission.refused(REFUSAL);
               }
-              AuditLog.joined(context, "was let in by token " + id);
+              AuditLog.joined(context, "joined the cluster with token " + id);
               return admission.apply(ClusterInfo.of(metadata.image()));
             },
             files);
@@ -133,7 +134,7 @@ public final class JoinApi implements PrivateApi {
     long nextNanos = nextLineNanos.get();
     if (nowNanos - nextNanos >= 0
         && nextLineNanos.compareAndSet(nextNanos, nowNanos + LINE_INTERVAL_NANOS)) {
-      AuditLog.joined(context, "was refused: its token is not good, or not any more");
+      AuditLog.joined(context, "was rejected: its join token is invalid or has expired");
     }
   }
 }

@@ -11,7 +11,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 
-/** QUOTA_USES: who uses most of the client quotas at this node, which only it knows. */
+/**
+ * Handles QUOTA_USES, which lists the clients with the highest quota utilization on this node.
+ */
 public final class QuotaUsesApi implements PrivateApi {
 
   /** The only version. */

@@ -25,8 +25,7 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * UpdateFeatures: changes the levels at which the cluster works, all that are asked for or none
- * (KIP-584, KIP-778).
+ * Handles UpdateFeatures, which changes the cluster's finalized feature levels (KIP-584, KIP-778). Either all updates in a request are applied or none.
  */
 public final class UpdateFeaturesHandler implements ApiHandler {
 
@@ -38,7 +37,9 @@ public final class UpdateFeaturesHandler implements ApiHandler {
     this.metadata = metadata;
   }
 
-  /** The features that an image speaks of, as ApiVersions tells them. */
+  /**
+ * Returns the features of an image in the form that ApiVersions reports.
+ */
   public static ApiVersionsHandler.Features featuresOf(MetadataImage image) {
     return new ApiVersionsHandler.Features(
         image.appliedIndex(),
@@ -82,7 +83,7 @@ public final class UpdateFeaturesHandler implements ApiHandler {
                     + update.upgradeType()
                     + " of feature "
                     + update.feature()
-                    + " is not known: 1 upgrades, 2 and 3 downgrade."));
+                    + " is unknown: use 1 to upgrade, or 2 or 3 to downgrade."));
       }
       updates.add(
           new FeatureUpdate(update.feature(), update.maxVersionLevel(), mayDowngrade.get()));
@@ -101,7 +102,9 @@ public final class UpdateFeaturesHandler implements ApiHandler {
         () -> refusal(Errors.REQUEST_TIMED_OUT, Stages.TIMED_OUT));
   }
 
-  /** Empty for a type that does not exist. */
+  /**
+ * Returns whether an update permits a downgrade, or empty if its upgrade type is unknown.
+ */
   private static Optional<Boolean> mayDowngrade(short version, FeatureUpdateKey update) {
     if (version < FIRST_VERSION_WITH_UPGRADE_TYPE) {
       return Optional.of(update.allowDowngrade());
@@ -125,9 +128,7 @@ public final class UpdateFeaturesHandler implements ApiHandler {
         response
             .setErrorCode(result.error().code())
             .setErrorMessage(
-                "Nothing was changed, as feature "
-                    + result.key()
-                    + " was refused: "
+                "No features were changed, because the update of " + result.key() + " was rejected: "
                     + result.message());
       }
       if (context.apiVersion() < 2) {

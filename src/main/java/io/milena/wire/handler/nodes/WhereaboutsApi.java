@@ -11,14 +11,18 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.UnaryOperator;
 
-/** WHEREABOUTS: nodes tell each other who they are and where, also before they serve. */
+/**
+ * Handles WHEREABOUTS, with which nodes exchange their identities and addresses. It is also served during startup.
+ */
 public final class WhereaboutsApi implements PrivateApi {
 
   private final UnaryOperator<Whereabouts> answer;
 
   /**
-   * @param answer takes note of who asks, and says who answers; does not block
-   */
+ * Creates the handler.
+ *
+ * @param answer records the caller's identity and returns this node's; must not block
+ */
   public WhereaboutsApi(UnaryOperator<Whereabouts> answer) {
     this.answer = answer;
   }
@@ -55,7 +59,7 @@ public final class WhereaboutsApi implements PrivateApi {
       return CompletableFuture.completedStage(
           PrivateAnswer.of(answer.apply(Whereabouts.decode(body)).encode()));
     } catch (IOException notThat) {
-      throw new MalformedFrameException("it does not say who asks: " + notThat.getMessage());
+      throw new MalformedFrameException("the request does not identify its sender: " + notThat.getMessage());
     }
   }
 }

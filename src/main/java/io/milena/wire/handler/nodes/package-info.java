@@ -1,4 +1,6 @@
-/** The APIs about the cluster, its nodes and their disks, Milena's private ones included. */
+/**
+ * Handlers for the Kafka and inter-node APIs that concern the cluster, its nodes and their disks.
+ */
 @NullMarked
 package io.milena.wire.handler.nodes;
 

@@ -6,17 +6,21 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.jspecify.annotations.Nullable;
 
-/** Looks into batches before they go to their log, which takes a while. Any thread. */
+/**
+ * Validates record batches asynchronously before they are appended to the log. Implementations are thread-safe.
+ */
 public interface BatchInspector {
 
-  /** Whether a batch that comes now has to go by {@link #inspect}. Quick. */
+  /**
+ * Returns whether new batches for a partition must be passed to {@link #inspect}. Returns quickly.
+ */
   boolean wants(TopicPartition partition);
 
   /**
-   * Looks at a batch, without blocking.
-   *
-   * @param then told once why it is refused, or null; for each partition in the order of the calls
-   */
+ * Validates a batch without blocking.
+ *
+ * @param then called once with the rejection, or with null if the batch is accepted. For each partition, callbacks run in the order of the calls.
+ */
   void inspect(
       TopicPartition partition,
       MemoryRecords records,

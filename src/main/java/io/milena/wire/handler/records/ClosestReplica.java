@@ -9,30 +9,33 @@ import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which replica a consumer had better fetch from, where {@code replica.selector.class} asks for one
- * (KIP-392): an in-sync one in the consumer's rack, if the leader is elsewhere.
+ * Selects a consumer's preferred read replica if {@code replica.selector.class} enables it (KIP-392). If the leader is in another rack, an in-sync replica in the consumer's rack is preferred.
  */
 public final class ClosestReplica {
 
-  /** The selector that knows racks; any other value leaves consumers with the leader. */
+  /**
+ * The class name of the rack-aware selector. With any other value, consumers fetch from the leader.
+ */
   public static final String RACK_AWARE =
       "org.apache.kafka.common.replica.RackAwareReplicaSelector";
 
   private final boolean isRackAware;
 
   /**
-   * @param selectorClass the node's {@code replica.selector.class}, null if it is not set
-   */
+ * Creates a selector.
+ *
+ * @param selectorClass the node's {@code replica.selector.class}, or null if it is not set
+ */
   public ClosestReplica(@Nullable String selectorClass) {
     this.isRackAware = RACK_AWARE.equals(selectorClass);
   }
 
   /**
-   * The replica to fetch from instead of the leader; empty where the leader will do.
-   *
-   * @param rack of the consumer; empty if it did not say
-   * @param listener that the consumer came in by: the replica must have it too
-   */
+ * Returns the preferred read replica, or empty if the consumer should fetch from the leader.
+ *
+ * @param rack the consumer's rack, or an empty string if it sent none
+ * @param listener the listener that the consumer connected to, which the replica must also have
+ */
   OptionalInt choose(MetadataImage image, ReplicaSetImage set, String rack, String listener) {
     if (!isRackAware || rack.isEmpty() || isIn(rack, image.nodes().get(set.leader()))) {
       return OptionalInt.empty();

@@ -25,7 +25,9 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
-/** DeleteRecords: moves the log start offset of partitions forward. */
+/**
+ * Handles DeleteRecords, which advances the log start offset of partitions.
+ */
 public final class DeleteRecordsHandler implements ApiHandler {
 
   private static final long NO_OFFSET = -1;
@@ -120,7 +122,7 @@ public final class DeleteRecordsHandler implements ApiHandler {
                 failure == null
                     ? new Deleted(Errors.NONE, lowWatermark)
                     : new Deleted(Stages.errorOf(failure), NO_OFFSET));
-    // In-sync replicas may take their time to follow; the records go all the same.
+    // The request can time out waiting for the ISR, but the records are still deleted.
     return Stages.within(
             context, timeoutMs, deleted, () -> new Deleted(Errors.REQUEST_TIMED_OUT, NO_OFFSET))
         .thenAccept(

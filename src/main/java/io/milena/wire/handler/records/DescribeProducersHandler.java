@@ -28,8 +28,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * DescribeProducers: the idempotent producers that a partition remembers, by this node's replica,
- * whether it leads or not (KIP-664).
+ * Handles DescribeProducers, which lists the active producers of a partition (KIP-664). The local replica is used whether or not it is the leader.
  */
 public final class DescribeProducersHandler implements ApiHandler {
 

@@ -21,8 +21,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Fetch: resolves the session (KIP-227) into the partitions to read, and leaves reading and waiting
- * to a {@link FetchRead}.
+ * Handles Fetch. It resolves the fetch session (KIP-227) to the partitions to read, and delegates reading and waiting to a {@link FetchRead}.
  */
 public final class FetchHandler implements ApiHandler {
 
@@ -34,10 +33,11 @@ public final class FetchHandler implements ApiHandler {
   private final ClosestReplica closest;
 
   /**
-   * @param maxBytes the node's {@code fetch.max.bytes}: no response is larger, but for one batch
-   *     that is
-   * @param closest where consumers are sent that another replica is closer to
-   */
+ * Creates the handler.
+ *
+ * @param maxBytes the node's {@code fetch.max.bytes}. A response exceeds it only if a single batch is larger.
+ * @param closest selects the preferred read replica of a consumer
+ */
   public FetchHandler(
       LeaderLookup lookup, FetchSessions sessions, int maxBytes, ClosestReplica closest) {
     this.lookup = lookup;
@@ -151,7 +151,9 @@ public final class FetchHandler implements ApiHandler {
     }
   }
 
-  /** A topic may have become known, or been deleted, since the session last named it. */
+  /**
+ * Resolves topic IDs again, because a topic may have become known or been deleted since the last request.
+ */
   private void resolveNames(FetchSession session) {
     MetadataImage image = lookup.image();
     for (FetchPartitionState state : session.partitions.values()) {

@@ -5,12 +5,13 @@ import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One partition that a client fetches: where it is, and what it was told last. In an incremental
- * session it outlives the request (KIP-227). Guarded by its session.
+ * The fetch position of one partition and the values last sent to the client. In an incremental fetch session it outlives the request (KIP-227). It is guarded by the session's monitor.
  */
 final class FetchPartitionState {
 
-  /** Identifies the partition in a session: by id where the client uses ids, else by name. */
+  /**
+ * Identifies a partition in a session, by topic ID if the client uses IDs and otherwise by topic name.
+ */
   record Key(Uuid topicId, String topic, int partition) {}
 
   final Key key;
@@ -23,7 +24,9 @@ final class FetchPartitionState {
   int currentLeaderEpoch;
   int lastFetchedEpoch;
 
-  /** What the client was told last, -1 before the first answer: only changes are sent again. */
+  /**
+ * The last value sent to the client, or -1 before the first response. Only changes are sent again.
+ */
   long toldHighWatermark = -1;
 
   long toldLogStartOffset = -1;

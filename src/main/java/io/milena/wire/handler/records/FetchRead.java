@@ -78,10 +78,14 @@ final class FetchRead implements Runnable {
   /** Set when the wait has ended. All other fields then belong to the disk task. */
   private boolean isReading;
 
-  /** Whether the last look ended at a partition that would be refused. */
+  /**
+ * Whether the last check stopped at a partition that has an error.
+ */
   private boolean refuses;
 
-  /** The topic that rights were asked for last; those of its partitions mostly follow. */
+  /**
+ * The most recently authorized topic. It is cached because a topic's partitions are usually adjacent.
+ */
   private @Nullable String checkedTopic;
 
   private Errors refusal = Errors.NONE;
@@ -100,7 +104,7 @@ final class FetchRead implements Runnable {
     this.context = context;
     this.request = request;
     this.maxBytes = maxBytes;
-    // Or who asks for more than it takes would wait for nothing.
+    // Otherwise a request with minBytes above maxBytes would always wait until its timeout.
     this.minBytes = Math.min(request.minBytes(), maxBytes);
     this.partitions = partitions;
     this.session = session;
@@ -148,7 +152,7 @@ final class FetchRead implements Runnable {
       unwatch();
       throw failure;
     }
-    // Between the first look and the listeners something may have been appended.
+    // Records may have been appended between the first check and registering the listeners.
     run();
   }
 
@@ -158,7 +162,9 @@ final class FetchRead implements Runnable {
     }
   }
 
-  /** Looks again, on the network thread: after an append, or when the time is up. */
+  /**
+ * Checks the partitions again after an append or the timeout. Runs on the network thread.
+ */
   @Override
   public void run() {
     woken.set(false);
@@ -168,7 +174,8 @@ final class FetchRead implements Runnable {
         complete();
       }
     } catch (RuntimeException failure) {
-      // Nobody above knows the request: the client would wait for ever.
+      // The caller of this task does not know the request, so fail it here or the client waits
+      // forever.
       unwatch();
       answer.completeExceptionally(failure);
     }
@@ -207,9 +214,8 @@ final class FetchRead implements Runnable {
   }
 
   /**
-   * True when the answer need not wait: enough bytes are there, or a partition has something to say
-   * that is not bytes.
-   */
+ * Returns whether the response can be sent now, because enough bytes are available or a partition has an error, a preferred read replica or a diverging epoch to report.
+ */
   private boolean enough() {
     synchronized (monitor()) {
       refuses = false;
@@ -271,7 +277,7 @@ final class FetchRead implements Runnable {
             topics = new HashMap<>();
             topics.put(nameOrId(topic.topic(), topic.topicId()), topic);
           }
-          // In a session the partitions of a topic do not stay side by side.
+          // In a session, the partitions of a topic do not stay adjacent.
           topic =
               topics.computeIfAbsent(
                   nameOrId(state.key.topic(), state.key.topicId()), _ -> addTopic(response, state));
@@ -308,8 +314,8 @@ final class FetchRead implements Runnable {
   }
 
   /**
-   * Partitions that were just served go last, so that a full response does not starve the others.
-   */
+ * Moves the partitions that returned records to the end, so that full responses do not starve the others.
+ */
   private static void rotate(FetchSession session, List<FetchPartitionState> served) {
     if (served.size() == session.partitions.size()) {
       return;
@@ -407,9 +413,9 @@ final class FetchRead implements Runnable {
       if (request.isolationLevel() == READ_COMMITTED) {
         data.setAbortedTransactions(aborted(log, region, state.fetchOffset, upperBound(view)));
       }
-    } catch (IOException | RuntimeException failure) { // Other partitions have no part in it.
+    } catch (IOException | RuntimeException failure) { // Fail only this partition.
       LOG.error(
-          "reading {}-{} at offset {} failed: {}",
+          "Failed to read {}-{} at offset {}: {}",
           state.topic,
           state.key.partition(),
           state.fetchOffset,
@@ -419,7 +425,8 @@ final class FetchRead implements Runnable {
           isDamaged
               && replica != null
               && (replica.leaveToOthers(state.fetchOffset) || view.role() == ReplicaRole.FOLLOWER);
-      // A consumer's application hears of CORRUPT_MESSAGE: only where it has to.
+      // CORRUPT_MESSAGE reaches the consumer's application, so return it only if no other replica
+      // can serve the records.
       Errors told =
           isDamaged && !isElsewhere ? Errors.CORRUPT_MESSAGE : known(Errors.KAFKA_STORAGE_ERROR);
       data.setErrorCode(told.code()).setRecords(MemoryRecords.EMPTY);
@@ -427,7 +434,9 @@ final class FetchRead implements Runnable {
     return data;
   }
 
-  /** Old clients give up on KAFKA_STORAGE_ERROR; what they know has them look for the leader. */
+  /**
+ * Maps KAFKA_STORAGE_ERROR, which old clients treat as fatal, to an error that makes them refresh their metadata.
+ */
   private Errors known(Errors error) {
     return error == Errors.KAFKA_STORAGE_ERROR
             && context.apiVersion() < FIRST_VERSION_WITH_STORAGE_ERROR
@@ -469,7 +478,7 @@ final class FetchRead implements Runnable {
         && view != null
         && view.role() == ReplicaRole.FOLLOWER
         && context.apiVersion() >= FIRST_VERSION_WITH_CLOSEST_REPLICA) {
-      // KIP-392: whoever may know that it reads from a follower is served up to the high watermark.
+      // KIP-392: clients that support follower fetching are served up to the high watermark.
       error = Errors.NONE;
     }
     if (error != Errors.NONE || replica == null || view == null) {
@@ -486,7 +495,9 @@ final class FetchRead implements Runnable {
     return Errors.NONE;
   }
 
-  /** Whoever says to be a replica must have the rights of one. */
+  /**
+ * Authorizes the fetch. A request with a replica ID requires CLUSTER_ACTION instead of READ.
+ */
   private Errors checkRights(String topic) {
     if (FetchRequest.isConsumer(FetchRequest.replicaId(request))) {
       return context.check(AclOperation.READ, ResourceType.TOPIC, topic);
@@ -497,7 +508,9 @@ final class FetchRead implements Runnable {
         : Errors.TOPIC_AUTHORIZATION_FAILED;
   }
 
-  /** The replica that the consumer shall fetch from instead; only the leader says so. */
+  /**
+ * Returns the consumer's preferred read replica, if any. Only the leader selects one.
+ */
   private OptionalInt closer(FetchPartitionState state, ReplicaView view) {
     if (context.apiVersion() < FIRST_VERSION_WITH_CLOSEST_REPLICA
         || state.topic == null
@@ -511,9 +524,8 @@ final class FetchRead implements Runnable {
   }
 
   /**
-   * KIP-595: the epoch that the reader last read ends elsewhere in this log, so its log and ours
-   * have parted before. Only the leader can tell: a follower may merely be behind.
-   */
+ * Returns whether the fetcher's log has diverged from this log, judging by where its last fetched epoch ends here (KIP-595). Only the leader can detect this, because a follower may just be lagging.
+ */
   private boolean diverges(FetchPartitionState state, ReplicaView view) {
     if (context.apiVersion() < FIRST_VERSION_WITH_LAST_FETCHED_EPOCH
         || state.lastFetchedEpoch < 0
@@ -526,10 +538,8 @@ final class FetchRead implements Runnable {
   }
 
   /**
-   * What a consumer is told of how far the partition is committed. A new leader may know less of it
-   * than its predecessor has told (KIP-207): then it says that it does not know, so that no
-   * consumer sees the high watermark go back.
-   */
+ * Returns the high watermark or last stable offset to report to a consumer. A new leader's value can be lower than its predecessor's (KIP-207). In that case it is reported as unknown, so that consumers never see the high watermark decrease.
+ */
   private static long told(ReplicaView view, long offset) {
     boolean current =
         view.highWatermark() == view.log().logEndOffset() || view.isHighWatermarkCurrent();

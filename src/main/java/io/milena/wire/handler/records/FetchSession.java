@@ -3,9 +3,7 @@ package io.milena.wire.handler.records;
 import java.util.SequencedMap;
 
 /**
- * An incremental fetch session (KIP-227): the partitions a client reads, so that its requests name
- * only what changed and responses carry only what is new. One request at a time uses it, under its
- * monitor.
+ * An incremental fetch session (KIP-227). It caches the partitions that a client reads, so that requests and responses contain only changes. It is used by one request at a time and is guarded by its own monitor.
  */
 final class FetchSession {
 
@@ -36,7 +34,9 @@ final class FetchSession {
     this.lastUsedNanos = nowNanos;
   }
 
-  /** Moves to the epoch after this one; it wraps to 1, as 0 and -1 have meanings of their own. */
+  /**
+ * Advances the epoch. It wraps around to 1, because 0 and -1 are reserved.
+ */
   void advanceEpoch() {
     nextEpoch = nextEpoch == Integer.MAX_VALUE ? 1 : nextEpoch + 1;
   }

@@ -9,9 +9,7 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The incremental fetch sessions of a node. When every slot is taken, a session that has not been
- * used for two minutes makes room; where there is none the client goes on with full fetches, as
- * KIP-227 has it.
+ * The node's cache of incremental fetch sessions. If the cache is full, a session that has been idle for two minutes is evicted. If there is none, the client falls back to full fetch requests, as KIP-227 specifies.
  */
 public final class FetchSessions {
 
@@ -32,7 +30,9 @@ public final class FetchSessions {
     this.random = random;
   }
 
-  /** Starts a session with these partitions, or returns null when there is no room for one. */
+  /**
+ * Creates a session with these partitions, or returns null if the cache is full.
+ */
   synchronized @Nullable FetchSession create(
       boolean usesTopicIds, SequencedMap<FetchPartitionState.Key, FetchPartitionState> partitions) {
     long now = clock.monotonicNanos();
@@ -58,7 +58,9 @@ public final class FetchSessions {
     return false;
   }
 
-  /** The session of this id, or null. */
+  /**
+ * Returns the session with this ID, or null.
+ */
   synchronized @Nullable FetchSession find(int id) {
     FetchSession session = sessions.get(id);
     if (session != null) {
@@ -67,12 +69,16 @@ public final class FetchSessions {
     return session;
   }
 
-  /** Ends a session; one that is not there is ignored. */
+  /**
+ * Removes a session if it exists.
+ */
   synchronized void remove(int id) {
     sessions.remove(id);
   }
 
-  /** How many sessions there are. */
+  /**
+ * Returns the number of sessions.
+ */
   public synchronized int size() {
     return sessions.size();
   }

@@ -30,8 +30,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * ListOffsets: the earliest and latest offsets, that of the largest timestamp, and the first at or
- * after a timestamp.
+ * Handles ListOffsets, which looks up the earliest offset, the latest offset, the offset with the largest timestamp, or the first offset at or after a timestamp.
  */
 public final class ListOffsetsHandler implements ApiHandler {
 
@@ -168,10 +167,11 @@ public final class ListOffsetsHandler implements ApiHandler {
             result,
             log.offsetForTimestamp(partition.timestamp(), upperBound).orElse(null));
       }
-      // Without tiered storage nothing is tiered and nothing waits for upload: the defaults say so.
+      // There is no tiered storage, so the tiered and pending-upload queries return the default
+      // values.
     } catch (IOException | KafkaException failure) {
       LOG.error(
-          "looking up timestamp {} in {}-{} failed: {}",
+          "Failed to look up timestamp {} in {}-{}: {}",
           partition.timestamp(),
           topic,
           partition.partitionIndex(),
@@ -211,7 +211,9 @@ public final class ListOffsetsHandler implements ApiHandler {
     }
   }
 
-  /** KIP-207: a new leader does not know yet how far its predecessor had committed. */
+  /**
+ * Returns the error for a new leader whose high watermark may still be below its predecessor's (KIP-207).
+ */
   private static Errors notAvailable(short version) {
     return version >= FIRST_VERSION_WITH_OFFSET_NOT_AVAILABLE
         ? Errors.OFFSET_NOT_AVAILABLE

@@ -21,8 +21,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * OffsetForLeaderEpoch: where an epoch ends in the leader's log, so that a reader can tell whether
- * its log has parted from it.
+ * Handles OffsetForLeaderEpoch, which returns the end offset of an epoch in the leader's log so that a fetcher can detect log divergence.
  */
 public final class OffsetForLeaderEpochHandler implements ApiHandler {
 

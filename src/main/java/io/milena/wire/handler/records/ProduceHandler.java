@@ -40,9 +40,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Produce: hands each partition's batches to the replica that leads it and answers when all of them
- * have been decided. Batches go to the log as the bytes they came as. From version 10 on a client
- * that asked the wrong node is told the right one (KIP-951).
+ * Handles Produce. It passes each partition's batches unchanged to the leader replica, and responds when every partition has a result. From version 10, a client that contacted the wrong node receives the current leader (KIP-951).
  */
 public final class ProduceHandler implements ApiHandler {
 
@@ -52,7 +50,9 @@ public final class ProduceHandler implements ApiHandler {
   private static final short FIRST_VERSION_WITH_ZSTD = 7;
   private static final int UNKNOWN_OFFSET = -1;
 
-  /** Id of the compression in a batch's attributes. */
+  /**
+ * The ID of the zstd codec in a batch's attributes.
+ */
   private static final int ZSTD = 4;
 
   private static final short FIRST_VERSION_THAT_ADDS_PARTITIONS = 12;
@@ -65,9 +65,11 @@ public final class ProduceHandler implements ApiHandler {
       new ProducerLines<>(Comparator.comparingInt(Append::baseSequence));
 
   /**
-   * @param gate asked before a transaction begins in a partition
-   * @param inspector null where nobody looks into batches
-   */
+ * Creates the handler.
+ *
+ * @param gate verifies a transaction before its first write to a partition
+ * @param inspector validates batches before they are appended, or null if there is no validation
+ */
   public ProduceHandler(
       LeaderLookup lookup, TransactionGate gate, @Nullable BatchInspector inspector) {
     this.lookup = lookup;
@@ -120,7 +122,7 @@ public final class ProduceHandler implements ApiHandler {
         if (!acksValid) {
           response
               .setErrorCode(Errors.INVALID_REQUIRED_ACKS.code())
-              .setErrorMessage("acks is " + request.acks() + ": it must be -1, 0 or 1");
+              .setErrorMessage("Invalid acks value " + request.acks() + ": it must be -1, 0 or 1");
         } else if (name == null || refusal != Errors.NONE) {
           response.setErrorCode(refusal.code());
         } else {
@@ -149,13 +151,13 @@ public final class ProduceHandler implements ApiHandler {
     if (isInternal(topic) && !context.clientId().equals("__admin_client")) {
       response
           .setErrorCode(Errors.INVALID_TOPIC_EXCEPTION.code())
-          .setErrorMessage("topic " + topic + " is internal: clients may read it, not write it");
+          .setErrorMessage("Cannot produce to internal topic " + topic);
       return;
     }
     if (!(partition.records() instanceof MemoryRecords records)) {
       response
           .setErrorCode(Errors.INVALID_RECORD.code())
-          .setErrorMessage("no record batch for partition " + topic + "-" + partition.index());
+          .setErrorMessage("No record batch for partition " + topic + "-" + partition.index());
       return;
     }
     if (context.apiVersion() < FIRST_VERSION_WITH_ZSTD
@@ -163,9 +165,7 @@ public final class ProduceHandler implements ApiHandler {
       response
           .setErrorCode(Errors.UNSUPPORTED_COMPRESSION_TYPE.code())
           .setErrorMessage(
-              "zstd needs Produce version "
-                  + FIRST_VERSION_WITH_ZSTD
-                  + " or later: the client is too old for it");
+              "zstd compression requires Produce version " + FIRST_VERSION_WITH_ZSTD + " or later: upgrade the client");
       return;
     }
     Replica replica = lookup.find(topic, partition.index());
@@ -193,7 +193,9 @@ public final class ProduceHandler implements ApiHandler {
     }
   }
 
-  /** One partition's batches on their way; run once they are written and only waited for. */
+  /**
+ * The pending append of one partition's batches. {@link #run} is called once they are written and only await replication.
+ */
   private final class Append implements Runnable, BiConsumer<AppendOutcome, Throwable> {
     private final RequestContext context;
     private final ProduceRequestData request;
@@ -205,7 +207,9 @@ public final class ProduceHandler implements ApiHandler {
     private boolean written;
     private AppendOutcome.@Nullable Rejected refusal;
 
-    /** Where it stands in line; null while it does not. */
+    /**
+ * The key of the verification queue that holds this append, or null if it is not queued.
+ */
     private ProducerLines.@Nullable Place place;
 
     Append(
@@ -225,7 +229,9 @@ public final class ProduceHandler implements ApiHandler {
       this.answer = answer;
     }
 
-    /** A batch that is refused goes to the log all the same, which knows its producer. */
+    /**
+ * Continues after validation. A rejected batch is still passed to the log, which holds its producer's state.
+ */
     void inspected(AppendOutcome.@Nullable Rejected why) {
       refusal = why;
       if (lines.isEmpty() || !joinsLine()) {
@@ -256,7 +262,9 @@ public final class ProduceHandler implements ApiHandler {
       return BatchLayout.baseSequence(batch, batch.position());
     }
 
-    /** Waits for its turn where others of its producer do. */
+    /**
+ * Queues this append if earlier batches of its producer await verification, and returns whether it was queued.
+ */
     boolean joinsLine() {
       if (request.transactionalId() == null || records.sizeInBytes() < BatchLayout.HEADER_BYTES) {
         return false;
@@ -270,7 +278,9 @@ public final class ProduceHandler implements ApiHandler {
       return false;
     }
 
-    /** Whoever stands behind it may follow. */
+    /**
+ * Leaves the verification queue and starts the next queued append.
+ */
     private void leaveLine() {
       ProducerLines.Place left = place;
       if (left != null) {
@@ -282,7 +292,9 @@ public final class ProduceHandler implements ApiHandler {
       }
     }
 
-    /** The producer's transaction begins in this partition, if its coordinator agrees. */
+    /**
+ * Verifies with the coordinator that the producer's transaction may begin in this partition, then retries the append.
+ */
     private void enter(long verification) {
       String transactionalId = request.transactionalId();
       if (transactionalId == null) {
@@ -312,7 +324,9 @@ public final class ProduceHandler implements ApiHandler {
           });
     }
 
-    /** Says why the transaction did not begin, as clients of each version know it. */
+    /**
+ * Fails the append with the verification error, translated for the client's version.
+ */
     private void refuse(Errors error) {
       accept(toClient(error, context.apiVersion()), null);
     }
@@ -352,7 +366,7 @@ public final class ProduceHandler implements ApiHandler {
           }
         }
       } catch (RuntimeException broken) {
-        LOG.error("answering Produce to {}-{} failed", topic, response.index(), broken);
+        LOG.error("Failed to build the Produce response for {}-{}", topic, response.index(), broken);
         response.setErrorCode(Errors.UNKNOWN_SERVER_ERROR.code());
       } finally {
         answer.oneLessPending();
@@ -376,17 +390,18 @@ public final class ProduceHandler implements ApiHandler {
       case TRANSACTION_ABORTABLE, INVALID_TXN_STATE ->
           new AppendOutcome.Rejected(
               version < FIRST_VERSION_WITH_ABORTABLE ? Errors.INVALID_TXN_STATE : error,
-              "the partition is not part of the producer's transaction");
+              "The partition is not part of the producer's transaction");
       default -> new AppendOutcome.Rejected(error, error.message());
     };
   }
 
-  /** All clients send a batch again for NOT_ENOUGH_REPLICAS, and look for no other leader. */
+  /**
+ * Returns NOT_ENOUGH_REPLICAS, which makes every client retry the batch without looking for another leader.
+ */
   private static AppendOutcome askAgain(Errors error) {
     return new AppendOutcome.Rejected(
         Errors.NOT_ENOUGH_REPLICAS,
-        "the transaction coordinator did not say whether the partition is part of the producer's"
-            + " transaction: "
+        "Unable to verify with the transaction coordinator that the partition is part of the producer's transaction: "
             + error);
   }
 
@@ -402,7 +417,9 @@ public final class ProduceHandler implements ApiHandler {
     return false;
   }
 
-  /** Of the only batch there may be; 0 for bytes too short to say, which the log will refuse. */
+  /**
+ * Returns the attributes of the only permitted batch, or 0 if the header is incomplete, in which case the log rejects it.
+ */
   private static int attributes(MemoryRecords records) {
     ByteBuffer bytes = records.buffer();
     return bytes.remaining() < BatchLayout.HEADER_BYTES
@@ -428,7 +445,7 @@ public final class ProduceHandler implements ApiHandler {
               .setBaseOffset(baseOffset)
               .setLogAppendTimeMs(logAppendTimeMs)
               .setLogStartOffset(replica.view().log().logStartOffset());
-      case AppendOutcome.Unverified _ -> throw new IllegalStateException("not an end");
+      case AppendOutcome.Unverified _ -> throw new IllegalStateException("An unverified append is not a final outcome");
       case AppendOutcome.Rejected rejected -> {
         fillError(context, topic, response, rejected.error(), rejected.message(), answer);
         if (!rejected.records().isEmpty()) {
@@ -455,9 +472,10 @@ public final class ProduceHandler implements ApiHandler {
     response.setErrorCode(error.code()).setErrorMessage(errorMessage);
     if (error == Errors.NOT_LEADER_OR_FOLLOWER
         && lookup.mayHaveBeenReplaced(topic, response.index())) {
-      // After an answer it would ask this node who leads, which does not know.
+      // After an error response, the client would refresh its metadata from this node, which is
+      // stale.
       context.closeConnection(
-          "this node is cut off from the others: one of them may lead "
+          "this node is isolated from the cluster, and another node may be the leader of "
               + topic
               + "-"
               + response.index());
@@ -482,7 +500,9 @@ public final class ProduceHandler implements ApiHandler {
     return image != null && image.internal();
   }
 
-  /** The response as it comes together; the last partition to be decided completes it. */
+  /**
+ * Collects the per-partition results. The last result completes the response.
+ */
   private final class Answer {
     private final RequestContext context;
     private final short acks;
@@ -491,7 +511,9 @@ public final class ProduceHandler implements ApiHandler {
         new CompletableFuture<>();
     private final AtomicInteger pending = new AtomicInteger(1);
 
-    /** Partitions whose bytes are still needed, and one while there may be more. */
+    /**
+ * The number of partitions that still need the request's bytes, plus one while more may be added.
+ */
     private final AtomicInteger unwritten = new AtomicInteger(1);
 
     Answer(RequestContext context, short acks) {
@@ -499,7 +521,9 @@ public final class ProduceHandler implements ApiHandler {
       this.acks = acks;
     }
 
-    /** The name is for the log too, where the client has only sent an id. */
+    /**
+ * Adds a topic to the response. The name is set for log messages even if the client sent only an ID.
+ */
     TopicProduceResponse addTopic(TopicProduceData topic, @Nullable String name) {
       String told = name == null ? topic.topicId().toString() : name;
       if (!response.responses().isEmpty()) {
@@ -562,8 +586,8 @@ public final class ProduceHandler implements ApiHandler {
         decided.complete(response);
         return;
       }
-      // Nobody waits for an answer: closing the connection is the only way to say that something
-      // went wrong.
+      // With acks=0 there is no response, so closing the connection is the only way to report an
+      // error.
       for (TopicProduceResponse topic : response.responses()) {
         for (PartitionProduceResponse partition : topic.partitionResponses()) {
           if (partition.errorCode() != Errors.NONE.code()) {

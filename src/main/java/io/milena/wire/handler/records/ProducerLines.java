@@ -9,16 +9,15 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Batches of producers whose transactions begin in a partition. Clients send several without
- * waiting for an answer, and the log takes them only in their order: so while the transaction
- * coordinator is asked about the first, the others stand in line behind it. A line is as long as
- * what clients have on their way. Any thread.
+ * Queues the batches of producers whose transactions are being verified for a partition. Clients have several batches in flight, and the log accepts them only in sequence order. While the transaction coordinator verifies the first batch, the later ones therefore wait in a queue, whose length is bounded by the client's in-flight batches. This class is thread-safe.
  *
- * @param <B> a batch
+ * @param <B> the batch type
  */
 final class ProducerLines<B> {
 
-  /** A producer in a partition. */
+  /**
+ * Identifies the queue of one producer in one partition.
+ */
   record Place(TopicPartition partition, long producerId) {}
 
   private static final class Line<B> {
@@ -39,36 +38,43 @@ final class ProducerLines<B> {
   private volatile boolean empty = true;
 
   /**
-   * @param order in which the log takes them: one that was on its way to the log when the line
-   *     began comes back from there later than others join it
-   */
+ * Creates the queues.
+ *
+ * @param order the order in which the log accepts batches. It can differ from arrival order, because a batch that was already submitted to the log when the queue was created joins it after newer ones.
+ */
   ProducerLines(Comparator<B> order) {
     this.order = order;
   }
 
-  /** Whether nobody stands in any line, as is usual. */
+  /**
+ * Returns whether no batch is queued, which is the common case.
+ */
   boolean isEmpty() {
     return empty;
   }
 
-  /** Has a batch that came now stand in line, if there is one; false where there is none. */
+  /**
+ * Adds a new batch to its producer's queue. Returns false if there is no such queue.
+ */
   synchronized boolean joins(Place place, B batch) {
     Line<B> line = lines.get(place);
     return line != null && line.others.add(batch);
   }
 
   /**
-   * Has a batch of which the coordinator must be asked stand in line.
-   *
-   * @return whether it is the first, so that the coordinator is to be asked now
-   */
+ * Queues a batch that requires verification, creating the queue if necessary.
+ *
+ * @return whether the batch is at the head of the queue, in which case the caller must verify it now
+ */
   synchronized boolean isFirst(Place place, B batch) {
     Line<B> line = lines.computeIfAbsent(place, _ -> new Line<>(batch, order));
     empty = false;
     return line.first.equals(batch) || !line.others.add(batch);
   }
 
-  /** The first is written, or refused: returns whose turn it is now, or null. */
+  /**
+ * Removes the head of a queue after it was written or rejected, and returns the next batch, or null.
+ */
   synchronized @Nullable B next(Place place) {
     Line<B> line = lines.get(place);
     B next = line == null ? null : line.others.poll();

@@ -1,4 +1,6 @@
-/** Produce, Fetch and the other APIs about records and offsets of partitions. */
+/**
+ * Handlers for Produce, Fetch and the other APIs that access the records and offsets of partitions.
+ */
 @NullMarked
 package io.milena.wire.handler.records;
 

@@ -40,15 +40,16 @@ import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourceType;
 import org.jspecify.annotations.Nullable;
 
-/** DescribeAcls, CreateAcls and DeleteAcls (KIP-140). */
+/**
+ * Handles DescribeAcls, CreateAcls and DeleteAcls (KIP-140).
+ */
 public final class AclHandlers {
 
   /**
-   * MirrorMaker 2 and others look for ACLs: by SECURITY_DISABLED they know that there is nothing to
-   * do, where any other error is a failure to them.
-   */
+ * The message for SECURITY_DISABLED. MirrorMaker 2 and other tools take that error to mean that there are no ACLs, and treat any other error as a failure.
+ */
   private static final String NO_AUTHORIZER =
-      "There is no authorizer, so everybody may do everything: authorizer.class.name sets one";
+      "No authorizer is configured, so all operations are allowed: set authorizer.class.name to enable ACLs";
 
   private final MetadataService metadata;
 
@@ -56,7 +57,9 @@ public final class AclHandlers {
     this.metadata = metadata;
   }
 
-  /** All of them. */
+  /**
+ * Returns the handlers of all three APIs.
+ */
   public static List<ApiHandler> all(MetadataService metadata) {
     AclHandlers shared = new AclHandlers(metadata);
     return List.of(
@@ -91,7 +94,7 @@ public final class AclHandlers {
             .toKafka();
     if (filter.isUnknown()) {
       return refused(
-          Errors.INVALID_REQUEST, "The filter has elements that are not known: " + filter);
+          Errors.INVALID_REQUEST, "The filter contains unknown elements: " + filter);
     }
     if (context.authorizer() instanceof PluginAuthorizer plugin) {
       return plugin

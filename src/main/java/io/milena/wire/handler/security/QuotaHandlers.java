@@ -39,7 +39,9 @@ import org.apache.kafka.common.message.DescribeClientQuotasResponseData.ValueDat
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 
-/** DescribeClientQuotas and AlterClientQuotas (KIP-546). */
+/**
+ * Handles DescribeClientQuotas and AlterClientQuotas (KIP-546).
+ */
 public final class QuotaHandlers {
 
   private static final Set<String> ENTITY_TYPES = Set.of(USER, CLIENT_ID, IP);
@@ -53,7 +55,9 @@ public final class QuotaHandlers {
     this.metadata = metadata;
   }
 
-  /** Both of them. */
+  /**
+ * Returns the handlers of both APIs.
+ */
   public static List<ApiHandler> all(MetadataService metadata) {
     QuotaHandlers shared = new QuotaHandlers(metadata);
     return List.of(
@@ -87,7 +91,7 @@ public final class QuotaHandlers {
     for (ComponentData component : components) {
       if (!ENTITY_TYPES.contains(component.entityType())) {
         throw new UnsupportedVersionException(
-            "Quotas are of a user, a client-id or an ip, not of a '"
+            "The quota entity type must be user, client-id or ip, not '"
                 + component.entityType()
                 + "'");
       }
@@ -102,7 +106,7 @@ public final class QuotaHandlers {
       }
       if ((component.match() != null) != (component.matchType() == MATCH_EXACT)) {
         throw new InvalidRequestException(
-            "A name belongs to a match of type " + MATCH_EXACT + ", and to no other");
+            "A name is required for match type " + MATCH_EXACT + " and not allowed for other match types");
       }
     }
     if (seen.contains(IP) && seen.size() > 1) {
@@ -133,9 +137,8 @@ public final class QuotaHandlers {
   }
 
   /**
-   * Such as {@code default client-id, user ana: producer_byte_rate 1024.0, request_percentage
-   * none}.
-   */
+ * Describes changes for the audit log, for example {@code default client-id, user ana: producer_byte_rate 1024.0, request_percentage none}.
+ */
   static String inWords(QuotaChanges changes) {
     return changes.entity().names().entrySet().stream()
             .map(it ->

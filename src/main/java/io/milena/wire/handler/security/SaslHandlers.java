@@ -15,14 +15,15 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * SaslHandshake (KIP-43) and SaslAuthenticate (KIP-152, KIP-368). Served by every listener, as
- * clients look for them; one without SASL says that there is nothing to log in to.
+ * Handles SaslHandshake (KIP-43) and SaslAuthenticate (KIP-152, KIP-368). Every listener advertises them, because clients expect them. A listener without SASL responds with ILLEGAL_SASL_STATE.
  */
 public final class SaslHandlers {
 
   private SaslHandlers() {}
 
-  /** Both. */
+  /**
+ * Returns the handlers of both APIs.
+ */
   public static List<ApiHandler> all() {
     return List.of(new Handshake(), new Authenticate());
   }
@@ -78,7 +79,7 @@ public final class SaslHandlers {
           ? CompletableFuture.completedFuture(
               new SaslAuthenticateResponseData()
                   .setErrorCode(Errors.ILLEGAL_SASL_STATE.code())
-                  .setErrorMessage("This listener has no SASL: there is nothing to log in to"))
+                  .setErrorMessage("SASL authentication is not enabled on this listener"))
           : login.authenticate(context, (SaslAuthenticateRequestData) request);
     }
   }

@@ -8,9 +8,9 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 
 /**
- * One API of this package, in all of Kafka's versions.
+ * Adapts a function to a handler that supports all of Kafka's versions of an API.
  *
- * @param answer as {@link ApiHandler#handle}
+ * @param answer implements {@link ApiHandler#handle}
  */
 record SecurityHandler(
     ApiKeys api,

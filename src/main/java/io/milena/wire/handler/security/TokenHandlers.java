@@ -34,12 +34,13 @@ import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.apache.kafka.common.security.token.delegation.TokenInformation;
 
 /**
- * CreateDelegationToken, RenewDelegationToken, ExpireDelegationToken and DescribeDelegationToken
- * (KIP-48, KIP-373).
+ * Handles CreateDelegationToken, RenewDelegationToken, ExpireDelegationToken and DescribeDelegationToken (KIP-48, KIP-373).
  */
 public final class TokenHandlers {
 
-  /** In place of a time, in the answer to who may not ask. */
+  /**
+ * The timestamp in the response to a client that may not make token requests.
+ */
   private static final long NO_TIME = -1;
 
   private final MetadataService metadata;
@@ -47,9 +48,11 @@ public final class TokenHandlers {
   private final Clock clock;
 
   /**
-   * @param lifetimeMsMax {@code delegation.token.max.lifetime.ms}
-   * @param expiryMs {@code delegation.token.expiry.time.ms}: how long a token is good each time
-   */
+ * The delegation token settings.
+ *
+ * @param lifetimeMsMax {@code delegation.token.max.lifetime.ms}
+ * @param expiryMs {@code delegation.token.expiry.time.ms}: how long a token is valid after its creation or renewal
+ */
   public record Settings(TokenSecret secret, long lifetimeMsMax, long expiryMs) {}
 
   private TokenHandlers(MetadataService metadata, Settings settings, Clock clock) {
@@ -58,7 +61,9 @@ public final class TokenHandlers {
     this.clock = clock;
   }
 
-  /** All of them. */
+  /**
+ * Returns the handlers of all four APIs.
+ */
   public static List<ApiHandler> all(MetadataService metadata, Settings settings, Clock clock) {
     TokenHandlers shared = new TokenHandlers(metadata, settings, clock);
     return List.of(
@@ -68,7 +73,9 @@ public final class TokenHandlers {
         new SecurityHandler(ApiKeys.DESCRIBE_DELEGATION_TOKEN, shared::describe));
   }
 
-  /** A token is for those who have logged in, and not by another token. */
+  /**
+ * Returns whether the client may make token requests. It must have authenticated, and not with a delegation token.
+ */
   private static boolean mayAsk(RequestContext context) {
     return !Principals.base(context.principal()).equals(KafkaPrincipal.ANONYMOUS)
         && !Principals.base(context.principal()).tokenAuthenticated();
@@ -112,7 +119,7 @@ public final class TokenHandlers {
           if (reply.error() != Errors.NONE) {
             return refused(context, reply.error(), token);
           }
-          AuditLog.changed(context, "made delegation token " + token.id() + " of " + owner);
+          AuditLog.changed(context, "created delegation token " + token.id() + " for " + owner);
           return CreateDelegationTokenResponse.prepareResponse(
                   context.apiVersion(),
                   0,
@@ -181,8 +188,10 @@ public final class TokenHandlers {
   private record Changed(Errors error, long expiresMs) {}
 
   /**
-   * @param periodMs how long the token shall be good from now on; below 0 to remove it
-   */
+ * Renews or expires a token.
+ *
+ * @param periodMs how long the token remains valid from now, or a negative value to remove it
+ */
   private CompletionStage<Changed> change(RequestContext context, byte[] hmac, long periodMs) {
     if (!mayAsk(context)) {
       return refused(Errors.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED, NO_TIME);
@@ -261,7 +270,7 @@ public final class TokenHandlers {
 
   private static boolean mayDescribe(RequestContext context, DelegationToken token) {
     if (token.owner().equals(JoinToken.OWNER)) {
-      // Who is shown it can become a node.
+      // Anyone who can see a join token can use it to join the cluster as a node.
       return context.allowsOnCluster(AclOperation.CLUSTER_ACTION);
     }
     return isOfOwnerOrRenewer(token, Principals.base(context.principal()))

@@ -32,7 +32,9 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** DescribeUserScramCredentials and AlterUserScramCredentials (KIP-554). */
+/**
+ * Handles DescribeUserScramCredentials and AlterUserScramCredentials (KIP-554).
+ */
 public final class UserHandlers {
 
   private final MetadataService metadata;
@@ -41,7 +43,9 @@ public final class UserHandlers {
     this.metadata = metadata;
   }
 
-  /** Both of them. */
+  /**
+ * Returns the handlers of both APIs.
+ */
   public static List<ApiHandler> all(MetadataService metadata) {
     UserHandlers shared = new UserHandlers(metadata);
     return List.of(
@@ -110,7 +114,7 @@ public final class UserHandlers {
               .results()
               .forEach(result -> {
                 if (result.isDone()) {
-                  AuditLog.changed(context, "changed how user '" + result.key() + "' logs in");
+                  AuditLog.changed(context, "changed the SCRAM credentials of user '" + result.key() + "'");
                 }
                 results.add(
                     new AlterUserScramCredentialsResult()
@@ -124,7 +128,8 @@ public final class UserHandlers {
 
   private static ScramChange change(ScramCredentialUpsertion upsertion) {
     ScramMechanism mechanism = ScramMechanism.fromType(upsertion.mechanism());
-    // What cannot be derived from the password for want of a mechanism is refused for that.
+    // No credential can be derived for an unknown mechanism. The metadata quorum rejects that
+    // mechanism.
     return new ScramChange(
         upsertion.name(),
         mechanism,

@@ -1,6 +1,5 @@
 /**
- * The APIs about who may do what and how much: ACLs, SCRAM users, client quotas and delegation
- * tokens. The metadata group decides what changes; the rest is read from its image.
+ * Handlers for the security and quota APIs: ACLs, SCRAM users, client quotas and delegation tokens. Changes are submitted to the metadata quorum, and queries read the local metadata image.
  */
 @NullMarked
 package io.milena.wire.handler.security;

@@ -25,7 +25,9 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
-/** AlterPartitionReassignments: the metadata group decides each partition for itself (KIP-455). */
+/**
+ * Handles AlterPartitionReassignments (KIP-455). The metadata quorum accepts or rejects each partition independently.
+ */
 public final class AlterPartitionReassignmentsHandler implements ApiHandler {
 
   private final MetadataService metadata;
@@ -79,7 +81,9 @@ public final class AlterPartitionReassignmentsHandler implements ApiHandler {
         () -> refusal(request, asked, Errors.REQUEST_TIMED_OUT, Stages.TIMED_OUT));
   }
 
-  /** With every partition: the Java client counts them before it looks at the error. */
+  /**
+ * Builds an error response. It lists every partition, because the Java client counts them before it checks the top-level error.
+ */
   private static AlterPartitionReassignmentsResponseData refusal(
       AlterPartitionReassignmentsRequestData request,
       List<Reassignment> asked,

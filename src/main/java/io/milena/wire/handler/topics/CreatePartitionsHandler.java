@@ -25,7 +25,9 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
-/** CreatePartitions: the metadata group decides each topic for itself (KIP-195). */
+/**
+ * Handles CreatePartitions (KIP-195). The metadata quorum accepts or rejects each topic independently.
+ */
 public final class CreatePartitionsHandler implements ApiHandler {
 
   private static final int STRICT_QUOTAS_SINCE = 3;
@@ -60,13 +62,13 @@ public final class CreatePartitionsHandler implements ApiHandler {
       return CompletableFuture.completedStage(response(refused, List.of()));
     }
     if (request.timeoutMs() <= 0) {
-      // As Kafka: nothing can be decided in no time, so nothing is done.
+      // As in Kafka, a request without a positive timeout fails and changes nothing.
       return CompletableFuture.completedStage(
           allRefused(
               refused,
               asked,
               Errors.REQUEST_TIMED_OUT,
-              "A timeout of " + request.timeoutMs() + " ms leaves no time: nothing was created."));
+              "The request timeout of " + request.timeoutMs() + " ms is not positive, so nothing was created."));
     }
     CompletionStage<CreatePartitionsResponseData> decided =
         metadata
@@ -107,14 +109,15 @@ public final class CreatePartitionsHandler implements ApiHandler {
       }
       List<CreatePartitionsAssignment> byHand = topic.assignments();
       if (byHand != null && byHand.isEmpty()) {
-        // Null asks for an automatic assignment; an empty list is one by hand that lacks them all.
+        // Null requests automatic assignment. An empty list is a manual assignment that omits every
+        // partition.
         refused.add(
             new ItemResult<>(
                 topic.name(),
                 Errors.INVALID_REPLICA_ASSIGNMENT,
                 "The list of manual assignments for topic "
                     + topic.name()
-                    + " is empty: give one for each new partition, or none at all."));
+                    + " is empty: specify one for each new partition, or omit the list."));
         continue;
       }
       List<List<Integer>> assignments = new ArrayList<>();

@@ -39,7 +39,9 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 import org.pcollections.HashTreePMap;
 
-/** CreateTopics: the metadata group decides each topic for itself (KIP-4, KIP-525). */
+/**
+ * Handles CreateTopics (KIP-4, KIP-525). The metadata quorum accepts or rejects each topic independently.
+ */
 public final class CreateTopicsHandler implements ApiHandler {
 
   private static final int STRICT_QUOTAS_SINCE = 6;
@@ -82,11 +84,11 @@ public final class CreateTopicsHandler implements ApiHandler {
           return response(refused);
         };
     if (request.timeoutMs() <= 0) {
-      // As Kafka: nothing can be decided in no time, so nothing is done.
+      // As in Kafka, a request without a positive timeout fails and changes nothing.
       return CompletableFuture.completedStage(
           allRefused.apply(
               Errors.REQUEST_TIMED_OUT,
-              "A timeout of " + request.timeoutMs() + " ms leaves no time: nothing was created."));
+              "The request timeout of " + request.timeoutMs() + " ms is not positive, so nothing was created."));
     }
     CompletionStage<CreateTopicsResponseData> decided =
         metadata
@@ -109,7 +111,9 @@ public final class CreateTopicsHandler implements ApiHandler {
         () -> allRefused.apply(Errors.REQUEST_TIMED_OUT, Stages.TIMED_OUT));
   }
 
-  /** The topics as the metadata group takes them; those that it cannot be asked for as results. */
+  /**
+ * Returns the topics to submit to the metadata quorum, and adds an error result for each topic that is rejected locally.
+ */
   private List<NewTopic> translate(
       RequestContext context,
       CreateTopicsRequestData request,
@@ -236,7 +240,9 @@ public final class CreateTopicsHandler implements ApiHandler {
         .setConfigs(configs(asked));
   }
 
-  /** Of the topic as it was asked for: with {@code validateOnly} the image does not have it. */
+  /**
+ * Returns the effective configuration of a requested topic. With {@code validateOnly}, the topic is not in the image.
+ */
   private List<CreatableTopicConfigs> configs(NewTopic asked) {
     MetadataImage image = metadata.image();
     ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, asked.name());

@@ -28,7 +28,9 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 import org.jspecify.annotations.Nullable;
 
-/** DeleteTopics, by name or by id (KIP-516): the metadata group decides each topic for itself. */
+/**
+ * Handles DeleteTopics, by name or by ID (KIP-516). The metadata quorum accepts or rejects each topic independently.
+ */
 public final class DeleteTopicsHandler implements ApiHandler {
 
   private static final short FIRST_VERSION_WITH_DELETION_DISABLED = 3;
@@ -81,16 +83,16 @@ public final class DeleteTopicsHandler implements ApiHandler {
   }
 
   /**
-   * Why a client may not delete a topic, with no more than it may know of it; null if it may, or if
-   * the metadata group refuses it anyway.
-   */
+ * Returns the error for a topic that the client may not delete, revealing only what the client may describe. Returns null if deletion is authorized or the metadata quorum will reject it anyway.
+ */
   private @Nullable DeletableTopicResult refusal(RequestContext context, TopicReference topic) {
     if (topic.name().isPresent() == topic.id().isPresent()) {
       return null;
     }
     TopicImage found = find(topic);
     if (found == null && topic.name().isEmpty()) {
-      // The metadata leader may know it already, by a name to which the client has no right.
+      // The metadata leader may already know this ID, under a name that the client is not
+      // authorized for.
       return refusal(topic.name(), topic.id(), Errors.UNKNOWN_TOPIC_ID);
     }
     String name = found == null ? topic.name().orElseThrow() : found.name();
@@ -134,12 +136,12 @@ public final class DeleteTopicsHandler implements ApiHandler {
       return CompletableFuture.completedStage(new DeleteTopicsResponseData());
     }
     if (request.timeoutMs() <= 0) {
-      // As Kafka: nothing can be decided in no time, so nothing is done.
+      // As in Kafka, a request without a positive timeout fails and changes nothing.
       return CompletableFuture.completedStage(
           allRefused(
               asked,
               Errors.REQUEST_TIMED_OUT,
-              "A timeout of " + request.timeoutMs() + " ms leaves no time: nothing was deleted."));
+              "The request timeout of " + request.timeoutMs() + " ms is not positive, so nothing was deleted."));
     }
     CompletionStage<DeleteTopicsResponseData> decided =
         metadata
@@ -174,7 +176,7 @@ public final class DeleteTopicsHandler implements ApiHandler {
     DeleteTopicsResponseData response = new DeleteTopicsResponseData();
     Set<TopicDeleted> answered = new HashSet<>();
     for (TopicDeleted topic : topics) {
-      // A topic that was asked for twice is answered once.
+      // A topic that appears twice in the request appears once in the response.
       if (answered.add(topic)) {
         Errors error =
             topic.error() == Errors.TOPIC_DELETION_DISABLED

@@ -30,8 +30,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * DescribeTopicPartitions: partitions with their eligible leader replicas, in pages (KIP-966).
- * Topics come in order of name; a page ends with the cursor of what comes next.
+ * Handles DescribeTopicPartitions, which returns pages of partitions with their eligible leader replicas (KIP-966). Topics are sorted by name, and each page ends with the cursor for the next one.
  */
 public final class DescribeTopicPartitionsHandler implements ApiHandler {
 
@@ -81,7 +80,7 @@ public final class DescribeTopicPartitionsHandler implements ApiHandler {
         return refused("The cursor's partition index must not be negative: " + firstPartition);
       }
       if (!everyTopic && !names.contains(firstTopic)) {
-        return refused("The topics asked for must contain the cursor's topic: " + firstTopic);
+        return refused("The requested topics must include the cursor's topic: " + firstTopic);
       }
     }
     NavigableSet<String> left = names.tailSet(firstTopic, true);

@@ -22,7 +22,9 @@ import org.apache.kafka.common.message.ListPartitionReassignmentsResponseData.On
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 
-/** ListPartitionReassignments: which partitions are on their way, from the image (KIP-455). */
+/**
+ * Handles ListPartitionReassignments, which lists the reassignments in progress from the metadata image (KIP-455).
+ */
 public final class ListPartitionReassignmentsHandler implements ApiHandler {
 
   private final MetadataService metadata;

@@ -38,19 +38,16 @@ import org.apache.kafka.common.resource.ResourceType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Metadata: nodes and partition leaders as the clients of one listener see them. Topics that are
- * asked for and are not there may be created.
+ * Handles Metadata, which returns the nodes and partition leaders for the client's listener. Requested topics that do not exist may be created automatically.
  */
 public final class MetadataHandler implements ApiHandler {
 
   /**
-   * How long an answer waits for topics to be created before it says LEADER_NOT_AVAILABLE: most
-   * clients then ask again after 100 ms, so that waiting saves them that.
-   */
+ * The maximum time to wait for automatic topic creation before returning LEADER_NOT_AVAILABLE. Waiting saves most clients a retry after a 100 ms backoff.
+ */
   static final long AUTO_CREATION_WAIT_MS = 1_000;
 
-  /** In place of a node id: there is none. */
-  private static final short FIRST_VERSION_WHERE_EMPTY_MEANS_NONE = 1;
+    private static final short FIRST_VERSION_WHERE_EMPTY_MEANS_NONE = 1;
 
   private static final short FIRST_VERSION_WITH_LISTENER_NOT_FOUND = 6;
   private static final short FIRST_VERSION_WITH_TOPIC_IDS = 12;
@@ -98,7 +95,7 @@ public final class MetadataHandler implements ApiHandler {
         }
         ids.add(topic.topicId());
       } else if (topic.name() == null) {
-        return refused("A topic has neither name nor id; give one of them.");
+        return refused("Each requested topic must have a name or an ID.");
       } else {
         names.add(topic.name());
       }
@@ -200,7 +197,9 @@ public final class MetadataHandler implements ApiHandler {
     return response;
   }
 
-  /** With no more than what was asked by: it says neither whether there is a topic nor its name. */
+  /**
+ * Returns an authorization error that echoes only the requested name or ID, so that it reveals neither the topic's existence nor its name.
+ */
   private static MetadataResponseTopic refused(@Nullable String name, Uuid id) {
     return new MetadataResponseTopic()
         .setErrorCode(Errors.TOPIC_AUTHORIZATION_FAILED.code())
@@ -244,7 +243,7 @@ public final class MetadataHandler implements ApiHandler {
             ? created.getOrDefault(name, Errors.UNKNOWN_TOPIC_OR_PARTITION)
             : Errors.INVALID_TOPIC_EXCEPTION;
     return new MetadataResponseTopic()
-        // Created, and deleted again before this answer.
+        // NONE means that the topic was created and deleted again before this response.
         .setErrorCode((error == Errors.NONE ? Errors.UNKNOWN_TOPIC_OR_PARTITION : error).code())
         .setName(name)
         .setIsInternal(Topic.isInternal(name))
@@ -285,7 +284,7 @@ public final class MetadataHandler implements ApiHandler {
     List<Integer> replicas = set.replicas();
     List<Integer> isr = set.isr();
     if (context.apiVersion() == 0 && !description.offlineReplicas().isEmpty()) {
-      // The first version cannot say which replicas are offline, so it leaves them out.
+      // Version 0 cannot report offline replicas, so they are omitted.
       replicas = without(description.offlineReplicas(), replicas);
       isr = without(description.offlineReplicas(), isr);
       error = error == Errors.NONE ? Errors.REPLICA_NOT_AVAILABLE : error;

@@ -23,15 +23,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Creates topics because somebody asked about them: with the cluster's defaults, and the cluster's
- * own topics as it needs them. Any thread may call it; a topic that is being created is asked for
- * once.
+ * Creates topics automatically when they are first requested. User topics get the cluster defaults, and internal topics get their required settings. This class is thread-safe, and concurrent requests for the same topic share one creation.
  */
 public final class TopicAutoCreation {
 
   private static final Logger LOG = LoggerFactory.getLogger(TopicAutoCreation.class);
 
-  /** Topics in creation at a time; beyond that a client is told to ask again. */
+  /**
+ * The maximum number of topics being created at once. Beyond it, clients receive a retriable error.
+ */
   static final int IN_CREATION_COUNT_MAX = 1_000;
 
   private static final int CLUSTER_DEFAULT = -1;
@@ -41,8 +41,8 @@ public final class TopicAutoCreation {
   private final Map<String, CompletableFuture<Errors>> inCreation = new ConcurrentHashMap<>();
 
   /**
-   * The last refusal that was logged: clients cannot be told the reason, and ask again and again.
-   */
+ * The last policy violation that was logged. Clients do not receive the reason and retry indefinitely, so repeats are not logged.
+ */
   private volatile String told = "";
 
   public TopicAutoCreation(MetadataService metadata, NodeIdentity node) {
@@ -50,18 +50,18 @@ public final class TopicAutoCreation {
     this.node = node;
   }
 
-  /** Whether the node creates what clients ask about: {@code auto.create.topics.enable}. */
+  /**
+ * Returns the value of {@code auto.create.topics.enable}.
+ */
   public boolean enabled() {
     return node.flag(metadata.image(), "auto.create.topics.enable");
   }
 
   /**
-   * Creates those of the topics that are not there, whatever {@link #enabled()} says.
-   *
-   * @return for each name NONE once it is there and in this node's image; LEADER_NOT_AVAILABLE when
-   *     it may come to be and the client shall ask again; otherwise why it cannot be created. Never
-   *     fails.
-   */
+ * Creates the topics that do not exist, regardless of {@link #enabled()}.
+ *
+ * @return for each name, NONE once the topic is in this node's image, LEADER_NOT_AVAILABLE if the client should retry, or the error that prevents its creation. The stage never fails.
+ */
   public CompletionStage<Map<String, Errors>> create(Collection<String> names) {
     MetadataImage image = metadata.image();
     Map<String, CompletableFuture<Errors>> outcomes = new HashMap<>();
@@ -102,7 +102,7 @@ public final class TopicAutoCreation {
               CompletableFuture<Errors> outcome = outcomes.get(topic.name());
               if (topic.error() == Errors.POLICY_VIOLATION && !topic.message().equals(told)) {
                 told = topic.message();
-                LOG.warn("topic {} is not created as a client uses it: {}", topic.name(), told);
+                LOG.warn("Topic {} was not created automatically: {}", topic.name(), told);
               }
               if (outcome != null) {
                 settle(topic.name(), outcome, clientError(topic.error()));
@@ -124,7 +124,7 @@ public final class TopicAutoCreation {
     return switch (error) {
       case NONE, TOPIC_ALREADY_EXISTS -> Errors.NONE;
       case INVALID_TOPIC_EXCEPTION, INVALID_REPLICATION_FACTOR, POLICY_VIOLATION -> error;
-      // Whatever else it was, the next attempt may succeed.
+      // Any other error may be transient.
       default -> Errors.LEADER_NOT_AVAILABLE;
     };
   }
@@ -165,7 +165,9 @@ public final class TopicAutoCreation {
     };
   }
 
-  /** With fewer replicas where there are fewer nodes: a small cluster works too. */
+  /**
+ * Defines an internal topic. The replication factor is capped at the number of available nodes, so that small clusters work.
+ */
   private NewTopic ownTopic(
       MetadataImage image, String name, String prefix, Map<String, String> configs) {
     int nodeCount = 0;

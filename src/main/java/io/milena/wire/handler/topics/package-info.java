@@ -1,4 +1,6 @@
-/** The APIs about topics and where their partitions are, Metadata included. */
+/**
+ * Handlers for the APIs that manage topics and partition placement, including Metadata.
+ */
 @NullMarked
 package io.milena.wire.handler.topics;
 

@@ -17,8 +17,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * AddOffsetsToTxn: a client will commit offsets of a group within its transaction, in which the
- * group's partition of {@code __consumer_offsets} takes part from now on.
+ * Handles AddOffsetsToTxn, which adds a group's {@code __consumer_offsets} partition to a transaction so that the client can commit offsets in it.
  */
 public final class AddOffsetsToTxnHandler implements ApiHandler {
 

@@ -26,9 +26,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks the transaction coordinator, wherever it is, about partitions in which a transaction is to
- * begin (KIP-890): older clients must have added them before, for newer ones that is done here.
- * What comes while a coordinator is being asked is asked together. Any thread.
+ * Verifies with the local or remote transaction coordinator that a transaction may begin in a partition (KIP-890). Older clients must already have added the partition; for newer clients it is added here. Calls that arrive while a request to a coordinator is in flight are batched. This class is thread-safe.
  */
 public final class CoordinatorGate implements TransactionGate {
 
@@ -39,10 +37,14 @@ public final class CoordinatorGate implements TransactionGate {
   private final TransactionCoordinator coordinator;
   private final PeerCalls peers;
 
-  /** By transactional id: each has one writer. */
+  /**
+ * Calls to the local coordinator, batched per producer because each transactional ID has a single writer.
+ */
   private final GatheredCalls<Producer, Entry> here = new GatheredCalls<>(this::askHere);
 
-  /** By node. */
+  /**
+ * Calls to remote coordinators, batched per node.
+ */
   private final GatheredCalls<Integer, Entry> elsewhere = new GatheredCalls<>(this::askNode);
 
   public CoordinatorGate(int nodeId, TransactionCoordinator coordinator, PeerCalls peers) {
@@ -122,7 +124,8 @@ public final class CoordinatorGate implements TransactionGate {
         topic.partitions().add(entry.partition().partition());
       }
       if (!request.transactions().add(transaction)) {
-        // The id has another producer by now, which is asked about first: the client asks again.
+        // The request already contains another producer with this transactional ID. The client
+        // retries.
         ofProducer.forEach(
             entry -> entry.answer().complete(new Result(Errors.CONCURRENT_TRANSACTIONS)));
       }

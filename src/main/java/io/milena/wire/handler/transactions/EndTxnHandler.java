@@ -12,8 +12,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * EndTxn: a client's transaction is to count, or not. From version 5 on it is told the epoch for
- * its next one (KIP-890).
+ * Handles EndTxn, which commits or aborts a transaction. From version 5, the response contains the producer epoch for the next transaction (KIP-890).
  */
 public final class EndTxnHandler implements ApiHandler {
 
@@ -24,9 +23,10 @@ public final class EndTxnHandler implements ApiHandler {
   private final TransactionalClients clients;
 
   /**
-   * @param clients told who ends transactions: the coordinator may have been another node when they
-   *     began with their ids
-   */
+ * Creates the handler.
+ *
+ * @param clients records the clients that end transactions, because another node may have been the coordinator when they called InitProducerId
+ */
   public EndTxnHandler(TransactionCoordinator coordinator, TransactionalClients clients) {
     this.coordinator = coordinator;
     this.clients = clients;

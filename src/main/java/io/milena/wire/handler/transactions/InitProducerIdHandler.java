@@ -16,9 +16,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * InitProducerId: an idempotent or transactional producer begins (KIP-98). An idempotent one that
- * lost its sequence and gives its id and epoch to have the epoch raised (KIP-360) gets a new id
- * instead, as from Kafka: only a transactional id has state to raise an epoch in.
+ * Handles InitProducerId, which initializes an idempotent or transactional producer (KIP-98). As in Kafka, an idempotent producer that requests an epoch bump after a sequence error (KIP-360) receives a new producer ID instead, because only transactional IDs have a stored epoch.
  */
 public final class InitProducerIdHandler implements ApiHandler {
 
@@ -32,9 +30,11 @@ public final class InitProducerIdHandler implements ApiHandler {
   private final TransactionalClients clients;
 
   /**
-   * @param coordinator asked for producers with a transactional id
-   * @param clients told who they are
-   */
+ * Creates the handler.
+ *
+ * @param coordinator handles the requests that have a transactional ID
+ * @param clients records which client uses each transactional ID
+ */
   public InitProducerIdHandler(
       ProducerIds producerIds,
       Function<InitProducerIdRequestData, CompletionStage<InitProducerIdResponseData>> coordinator,

@@ -23,8 +23,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * ListTransactions: the transactional ids that this node coordinates, by state, producer, duration
- * and name (KIP-664, KIP-994, KIP-1152).
+ * Handles ListTransactions, which lists the transactional IDs that this node coordinates, filtered by state, producer ID, duration and name (KIP-664, KIP-994, KIP-1152).
  */
 public final class ListTransactionsHandler implements ApiHandler {
 
@@ -71,7 +70,7 @@ public final class ListTransactionsHandler implements ApiHandler {
     String pattern = request.transactionalIdPattern();
     if (pattern != null && !pattern.isEmpty()) {
       try {
-        // The same library, and so the same patterns, as in the clients; its time is linear.
+        // RE2/J has the same syntax as in the Kafka clients and matches in linear time.
         hasName = com.google.re2j.Pattern.compile(pattern)::matches;
       } catch (RuntimeException invalid) {
         return response.setErrorCode(Errors.INVALID_REGULAR_EXPRESSION.code());

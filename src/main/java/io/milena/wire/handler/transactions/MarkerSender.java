@@ -31,8 +31,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells partitions how a transaction ended, wherever they are led, until all of them know. What
- * goes to the same node while it has not answered yet goes there together. Any thread.
+ * Sends transaction markers to local and remote partition leaders, and retries until all are written. Markers for a node that has a request in flight are batched into the next request. This class is thread-safe.
  */
 public final class MarkerSender {
 
@@ -63,12 +62,11 @@ public final class MarkerSender {
       CompletableFuture<Map<TopicPartition, Errors>> answer) {}
 
   /**
-   * Tells the partitions of a transaction.
-   *
-   * @param coordinatorEpoch of the coordinator that decided it
-   * @return completes when each has the marker or is gone; may be cancelled, when another
-   *     coordinator goes on
-   */
+ * Sends the markers of a transaction to its partitions.
+ *
+ * @param coordinatorEpoch the epoch of the coordinator that decided the outcome
+ * @return a future that completes when every partition has the marker or has been deleted. It may be cancelled when another coordinator takes over.
+ */
   public CompletableFuture<Void> send(Markers markers, int coordinatorEpoch) {
     Sending sending =
         new Sending(
@@ -85,7 +83,9 @@ public final class MarkerSender {
     return sending.done;
   }
 
-  /** One transaction, and the partitions that do not know yet. */
+  /**
+ * The delivery of one transaction's markers, with the partitions that still need one.
+ */
   private final class Sending {
 
     private final TransactionMarker marker;
@@ -105,7 +105,7 @@ public final class MarkerSender {
       for (TopicPartition each : List.copyOf(left)) {
         TopicImage topic = image.topic(each.topic());
         if (topic == null || !topic.has(each.partition())) {
-          left.remove(each); // Deleted, and its readers with it.
+          left.remove(each); // A deleted partition needs no marker.
           continue;
         }
         int leader = image.replicaSetOf(topic.partitions().get(each.partition())).leader();
@@ -131,11 +131,12 @@ public final class MarkerSender {
       switch (error) {
         case NONE -> left.remove(partition);
         case INVALID_PRODUCER_EPOCH -> {
-          // A newer producer writes there, which it could not before this was over.
-          LOG.debug("{} has gone on from {}", partition, marker);
+          // A newer producer epoch has written there, which is only possible after this transaction
+          // ended.
+          LOG.debug("Partition {} has a newer producer epoch than {}", partition, marker);
           left.remove(partition);
         }
-        default -> LOG.debug("{} was not written to {} yet: {}", marker, partition, error);
+        default -> LOG.debug("Failed to write {} to {}, will retry: {}", marker, partition, error);
       }
     }
 

@@ -24,16 +24,16 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /**
- * PRODUCER_REPORT: the transactional producers that this node coordinates, and those that hold back
- * partitions which it leads. Published views say which last stable offsets stand still; only the
- * logs of those are asked whose transaction is in the way.
+ * Handles PRODUCER_REPORT, which lists the transactional producers that this node coordinates and the producers that block the last stable offset of partitions that it leads. Published replica views show which last stable offsets are stalled, and only those logs are queried for the blocking transaction.
  */
 public final class ProducerReportApi implements PrivateApi {
 
   /** The only version. */
   public static final short VERSION = 0;
 
-  /** Where transactions come and go the last stable offset moves meanwhile. */
+  /**
+ * A last stable offset counts as stalled if it does not advance within this time.
+ */
   private static final long STANDS_STILL_MS = 500;
 
   private final Supplier<List<TransactionRecord.Stored>> coordinated;
@@ -42,8 +42,10 @@ public final class ProducerReportApi implements PrivateApi {
   private final Clock clock;
 
   /**
-   * @param coordinated transactional ids that this node coordinates
-   */
+ * Creates the handler.
+ *
+ * @param coordinated supplies the transactional IDs that this node coordinates
+ */
   public ProducerReportApi(
       Supplier<List<TransactionRecord.Stored>> coordinated,
       TransactionalClients clients,
@@ -83,7 +85,8 @@ public final class ProducerReportApi implements PrivateApi {
   @Override
   public CompletionStage<? extends PrivateAnswer> handle(
       ConnectionContext context, short version, ByteBuffer body) {
-    // Before the logs are asked: whoever is in the way there all the time is among these.
+    // List the producers before querying the logs, so that a producer that blocks a partition
+    // throughout is included.
     List<ProducerReport.Producer> producers =
         coordinated.get().stream()
             .map(stored -> ProducerReport.Producer.of(stored, clients.of(stored.transactionalId())))
@@ -127,7 +130,9 @@ public final class ProducerReportApi implements PrivateApi {
     return Stages.all(asked).thenApply(found -> found.stream().flatMap(Optional::stream).toList());
   }
 
-  /** Empty where the transaction is over, and only its marker is not replicated yet. */
+  /**
+ * Returns the transaction that blocks the last stable offset, or empty if it has ended and its marker is not replicated yet.
+ */
   private static Optional<ProducerReport.HeldBack> heldBack(
       Replica replica, long lastStableOffset, List<ActiveProducer> producers) {
     return producers.stream()

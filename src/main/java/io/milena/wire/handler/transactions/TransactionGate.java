@@ -4,22 +4,23 @@ import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Asked before a transaction begins in a partition (KIP-890). Any thread. */
+/**
+ * Verifies a transaction before its first write to a partition (KIP-890). Implementations are thread-safe.
+ */
 @FunctionalInterface
 public interface TransactionGate {
 
   /**
-   * Who wants in.
-   *
-   * @param adds whether the partition becomes part of the transaction; else it must be already
-   */
+ * The producer to verify.
+ *
+ * @param adds whether to add the partition to the transaction. If false, it must already be part of it.
+ */
   record Producer(String transactionalId, long id, short epoch, boolean adds) {}
 
   /**
-   * Asks whether a producer may write to a partition within its transaction.
-   *
-   * @return NONE, or the transaction coordinator's error; NETWORK_EXCEPTION when it could not be
-   *     asked. Never fails
-   */
+ * Checks whether a producer may write to a partition in its transaction.
+ *
+ * @return NONE, the transaction coordinator's error, or NETWORK_EXCEPTION if the coordinator is unreachable. The stage never fails.
+ */
   CompletionStage<Errors> enter(Producer producer, TopicPartition partition);
 }

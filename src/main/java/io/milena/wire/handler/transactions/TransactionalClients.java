@@ -8,12 +8,13 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who uses the transactional ids that this node coordinates, for people who look into it: the last
- * clients that began with one, or ended a transaction. Any thread.
+ * Records, for diagnostics, the last client that initialized or ended a transaction with each transactional ID that this node coordinates. This class is thread-safe.
  */
 public final class TransactionalClients {
 
-  /** The one not heard for longest is forgotten when there are more, until it is heard again. */
+  /**
+ * The maximum number of entries. Beyond it, the least recently used entry is evicted.
+ */
   static final int CLIENTS_MAX = 10_000;
 
   private record Heard(String clientId, InetAddress address) {}
@@ -27,7 +28,9 @@ public final class TransactionalClients {
         }
       };
 
-  /** The coordinator here has done what a client asked of a transactional id. */
+  /**
+ * Records the client of a successful request for a transactional ID.
+ */
   void heard(String transactionalId, RequestContext context) {
     Heard client = new Heard(context.clientId(), context.clientAddress().getAddress());
     synchronized (this) {
@@ -35,7 +38,9 @@ public final class TransactionalClients {
     }
   }
 
-  /** Who uses a transactional id; null when that is not known. */
+  /**
+ * Returns the client that uses a transactional ID, or null if it is unknown.
+ */
   synchronized ProducerReport.@Nullable Client of(String transactionalId) {
     Heard heard = byTransactionalId.get(transactionalId);
     return heard == null

@@ -28,9 +28,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * TxnOffsetCommit: offsets that count once the client's transaction is committed (KIP-447). From
- * version 5 on the group's partition joins the transaction here; before, the client must have added
- * it.
+ * Handles TxnOffsetCommit, whose offsets take effect when the transaction commits (KIP-447). From version 5, this handler adds the group's offsets partition to the transaction. With older versions, the client must already have added it.
  */
 public final class TxnOffsetCommitHandler implements ApiHandler {
 
@@ -38,7 +36,9 @@ public final class TxnOffsetCommitHandler implements ApiHandler {
   private static final short FIRST_VERSION_THAT_ADDS = 5;
   private static final short FIRST_VERSION_WITH_TOPIC_IDS = 6;
 
-  /** Of OffsetCommit, by which failures are told. */
+  /**
+ * The OffsetCommit version that determines which error codes the group coordinator returns.
+ */
   private static final short OFFSET_COMMIT_VERSION = 8;
 
   private final GroupCoordinator groups;
@@ -130,13 +130,16 @@ public final class TxnOffsetCommitHandler implements ApiHandler {
     return new GroupRequest.CommitOffsets(commit, OFFSET_COMMIT_VERSION).refusal(error);
   }
 
-  /** What a client is told that may not commit within its transaction. */
+  /**
+ * Translates a transaction verification error for the client.
+ */
   private static Errors toClient(Errors error, short version) {
     return switch (error) {
       case PRODUCER_FENCED -> Errors.INVALID_PRODUCER_EPOCH;
       case TRANSACTION_ABORTABLE ->
           version < FIRST_VERSION_WITH_ABORTABLE ? Errors.INVALID_TXN_STATE : error;
-      // Those of another coordinator: asked again, this one may answer.
+      // These errors concern the transaction coordinator, so make the client retry on this group
+      // coordinator.
       case NETWORK_EXCEPTION, COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR, CONCURRENT_TRANSACTIONS ->
           Errors.COORDINATOR_LOAD_IN_PROGRESS;
       default -> error;

@@ -1,6 +1,5 @@
 /**
- * The APIs of transactions, and what has to go on between nodes for them: partitions join a
- * transaction before its first batch, and are told how it ended.
+ * Handlers for the transaction APIs, and the inter-node calls that they require: verifying or adding a partition before a transaction's first batch, and delivering transaction markers.
  */
 @NullMarked
 package io.milena.wire.handler.transactions;
