@@ -6,13 +6,12 @@ import org.apache.kafka.common.resource.Resource;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * Computes the authorized-operations bit fields of KIP-430. Bit n is set if the client may perform the ACL operation with code n.
+ * Computes the authorized-operations bit fields of KIP-430. Bit n is set if the client may perform
+ * the ACL operation with code n.
  */
 public final class AuthorizedOperations {
 
-  /**
- * The value of the field when the client did not request it.
- */
+  /** The value of the field when the client did not request it. */
   public static final int NOT_ASKED = Integer.MIN_VALUE;
 
   private static final List<AclOperation> ON_TOPIC =
@@ -46,23 +45,20 @@ public final class AuthorizedOperations {
 
   private AuthorizedOperations() {}
 
-  /**
- * Returns the operations that the client may perform on a topic, whether or not it exists.
- */
+  /** Returns the operations that the client may perform on a topic, whether or not it exists. */
   public static int onTopic(RequestContext context, String name) {
     return allowed(context, ON_TOPIC, ResourceType.TOPIC, name);
   }
 
-  /**
- * Returns the operations that the client may perform on a consumer group.
- */
+  /** Returns the operations that the client may perform on a consumer group. */
   public static int onGroup(RequestContext context, String name) {
     return allowed(context, ON_GROUP, ResourceType.GROUP, name);
   }
 
   /**
- * Returns the operations that the client may perform on the cluster, or none if it lacks the DESCRIBE permission.
- */
+   * Returns the operations that the client may perform on the cluster, or none if it lacks the
+   * DESCRIBE permission.
+   */
   public static int onCluster(RequestContext context) {
     return context.allowsOnCluster(AclOperation.DESCRIBE)
         ? allowed(context, ON_CLUSTER, ResourceType.CLUSTER, Resource.CLUSTER_NAME)

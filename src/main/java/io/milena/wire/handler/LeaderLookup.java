@@ -22,13 +22,15 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the local leader replica of a partition, or the error to return to the client. It reads only the metadata image and published replica views, and never queries an actor.
+ * Finds the local leader replica of a partition, or the error to return to the client. It reads
+ * only the metadata image and published replica views, and never queries an actor.
  */
 public final class LeaderLookup {
 
   /**
- * The maximum time that a request waits for a local replica to become leader after the metadata has made it the leader. New logs normally open within milliseconds.
- */
+   * The maximum time that a request waits for a local replica to become leader after the metadata
+   * has made it the leader. New logs normally open within milliseconds.
+   */
   static final long ABOUT_TO_LEAD_MAX_MS = 1_000;
 
   private final int nodeId;
@@ -37,19 +39,18 @@ public final class LeaderLookup {
   private final BooleanSupplier isCutOff;
   private final Traffic traffic = new Traffic(Clock.system());
 
-  /**
- * Creates a lookup for a node that is never isolated from the metadata quorum.
- */
+  /** Creates a lookup for a node that is never isolated from the metadata quorum. */
   public LeaderLookup(int nodeId, MetadataService metadata, ReplicaDirectory replicas) {
     this(nodeId, metadata, replicas, () -> false);
   }
 
   /**
- * Creates a lookup.
- *
- * @param nodeId the ID of this node
- * @param isCutOff whether the node has been out of contact with the metadata leader for so long that other nodes may have taken over its partitions
- */
+   * Creates a lookup.
+   *
+   * @param nodeId the ID of this node
+   * @param isCutOff whether the node has been out of contact with the metadata leader for so long
+   *     that other nodes may have taken over its partitions
+   */
   public LeaderLookup(
       int nodeId, MetadataService metadata, ReplicaDirectory replicas, BooleanSupplier isCutOff) {
     this.nodeId = nodeId;
@@ -58,46 +59,40 @@ public final class LeaderLookup {
     this.isCutOff = isCutOff;
   }
 
-  /**
- * Returns the counters of client produce and fetch traffic on this node's replicas.
- */
+  /** Returns the counters of client produce and fetch traffic on this node's replicas. */
   public Traffic traffic() {
     return traffic;
   }
 
-  /**
- * Returns whether the node has been out of contact with the metadata leader for a long time.
- */
+  /** Returns whether the node has been out of contact with the metadata leader for a long time. */
   public boolean isCutOff() {
     return isCutOff.getAsBoolean();
   }
 
-  /**
- * Returns the latest metadata image.
- */
+  /** Returns the latest metadata image. */
   public MetadataImage image() {
     return metadata.image();
   }
 
-  /**
- * Returns the topic with this ID in the latest image, or null.
- */
+  /** Returns the topic with this ID in the latest image, or null. */
   public @Nullable TopicImage topic(Uuid id) {
     return metadata.image().topic(id);
   }
 
-  /**
- * Returns the local replica of a partition, regardless of its role, or null if there is none.
- */
+  /** Returns the local replica of a partition, regardless of its role, or null if there is none. */
   public @Nullable Replica find(String topic, int partition) {
     return replicas.find(new TopicPartition(topic, partition));
   }
 
   /**
- * Waits for local replicas to take up the leadership that the metadata assigns to them. A request can arrive just before that, for example for a newly created topic, and some clients treat the resulting error as final.
- *
- * @return a stage that completes on the connection's network thread within {@link #ABOUT_TO_LEAD_MAX_MS}. It is already complete if no partition is about to be led by this node.
- */
+   * Waits for local replicas to take up the leadership that the metadata assigns to them. A request
+   * can arrive just before that, for example for a newly created topic, and some clients treat the
+   * resulting error as final.
+   *
+   * @return a stage that completes on the connection's network thread within {@link
+   *     #ABOUT_TO_LEAD_MAX_MS}. It is already complete if no partition is about to be led by this
+   *     node.
+   */
   public CompletionStage<Void> whenLeading(
       ConnectionContext context, Stream<TopicPartition> partitions) {
     List<CompletableFuture<Void>> awaited =
@@ -129,8 +124,9 @@ public final class LeaderLookup {
   }
 
   /**
- * Returns whether the image makes the local replica the leader but the replica is not leading yet.
- */
+   * Returns whether the image makes the local replica the leader but the replica is not leading
+   * yet.
+   */
   private boolean isAboutToLead(TopicPartition partition) {
     Replica replica = replicas.find(partition);
     ReplicaSetImage set = leadership(partition.topic(), partition.partition());
@@ -143,13 +139,13 @@ public final class LeaderLookup {
   }
 
   /**
- * Checks whether this node can serve a partition as its leader.
- *
- * @param replica the result of {@link #find}
- * @param view the replica's view, or null if there is no replica
- * @param expectedLeaderEpoch the client's current leader epoch, or -1 if it sent none (KIP-320)
- * @return NONE if this node leads the partition in that epoch, otherwise the error for the client
- */
+   * Checks whether this node can serve a partition as its leader.
+   *
+   * @param replica the result of {@link #find}
+   * @param view the replica's view, or null if there is no replica
+   * @param expectedLeaderEpoch the client's current leader epoch, or -1 if it sent none (KIP-320)
+   * @return NONE if this node leads the partition in that epoch, otherwise the error for the client
+   */
   public Errors check(
       String topic,
       int partition,
@@ -176,8 +172,9 @@ public final class LeaderLookup {
   }
 
   /**
- * Returns whether another replica may have become the leader of a partition while this node was isolated from the metadata leader.
- */
+   * Returns whether another replica may have become the leader of a partition while this node was
+   * isolated from the metadata leader.
+   */
   public boolean mayHaveBeenReplaced(String topic, int partition) {
     if (!isCutOff.getAsBoolean()) {
       return false;
@@ -195,8 +192,9 @@ public final class LeaderLookup {
   }
 
   /**
- * Returns the replica set of a partition in the latest image, which names its current leader, or null if the partition is unknown.
- */
+   * Returns the replica set of a partition in the latest image, which names its current leader, or
+   * null if the partition is unknown.
+   */
   public @Nullable ReplicaSetImage leadership(String topic, int partition) {
     MetadataImage image = metadata.image();
     TopicImage topicImage = image.topic(topic);
@@ -206,14 +204,13 @@ public final class LeaderLookup {
     return image.replicaSetOf(topicImage.partitions().get(partition));
   }
 
-  /**
- * A node's advertised address on one listener.
- */
+  /** A node's advertised address on one listener. */
   public record Address(String host, int port, @Nullable String rack) {}
 
   /**
- * Returns a node's advertised address on a listener (KIP-951), or null if the node is not registered or does not have that listener.
- */
+   * Returns a node's advertised address on a listener (KIP-951), or null if the node is not
+   * registered or does not have that listener.
+   */
   public @Nullable Address address(int nodeId, String listenerName) {
     NodeImage node = metadata.image().nodes().get(nodeId);
     NodeImage.Endpoint endpoint = node == null ? null : node.endpoint(listenerName);

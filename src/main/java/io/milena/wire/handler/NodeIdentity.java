@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
  * The ID and static configuration of the node on which the handlers run.
  *
  * @param nodeId the node ID
- * @param staticConfig the settings from the configuration file and command line, under their Kafka names, including {@code node.id}
+ * @param staticConfig the settings from the configuration file and command line, under their Kafka
+ *     names, including {@code node.id}
  */
 public record NodeIdentity(int nodeId, Map<String, String> staticConfig) {
 
@@ -23,10 +24,10 @@ public record NodeIdentity(int nodeId, Map<String, String> staticConfig) {
   }
 
   /**
- * Returns the effective value of a node setting.
- *
- * @throws IllegalStateException if the setting has no value
- */
+   * Returns the effective value of a node setting.
+   *
+   * @throws IllegalStateException if the setting has no value
+   */
   public String config(MetadataImage image, String name) {
     @Nullable String value = EffectiveConfigs.effectiveNodeConfig(image, staticConfig).get(name);
     if (value == null) {
@@ -35,16 +36,16 @@ public record NodeIdentity(int nodeId, Map<String, String> staticConfig) {
     return value;
   }
 
-  /**
- * Returns the effective value of a boolean node setting.
- */
+  /** Returns the effective value of a boolean node setting. */
   public boolean flag(MetadataImage image, String name) {
     return Boolean.parseBoolean(config(image, name).trim());
   }
 
   /**
- * Returns the node to advertise to clients as the controller, or -1 if no node is reachable on this listener. Every node forwards administrative requests to the metadata leader, so this node advertises itself once it is unfenced.
- */
+   * Returns the node to advertise to clients as the controller, or -1 if no node is reachable on
+   * this listener. Every node forwards administrative requests to the metadata leader, so this node
+   * advertises itself once it is unfenced.
+   */
   public int controllerId(MetadataImage image, String listener) {
     if (PartitionDescription.endpoint(image.nodes().get(nodeId), listener) != null) {
       return nodeId;

@@ -12,10 +12,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * The state of a partition as reported to the clients of one listener.
  *
- * @param error LEADER_NOT_AVAILABLE if there is no live leader, LISTENER_NOT_FOUND if the leader does not have the client's listener, otherwise NONE
+ * @param error LEADER_NOT_AVAILABLE if there is no live leader, LISTENER_NOT_FOUND if the leader
+ *     does not have the client's listener, otherwise NONE
  * @param leader the leader's node ID, or -1 if there is an error
  * @param set the replica set, with the leader epoch, replicas and ISR
- * @param offlineReplicas the assigned replicas that are unreachable on this listener or whose logs are offline
+ * @param offlineReplicas the assigned replicas that are unreachable on this listener or whose logs
+ *     are offline
  */
 public record PartitionDescription(
     Errors error, int leader, ReplicaSetImage set, List<Integer> offlineReplicas) {
@@ -40,8 +42,9 @@ public record PartitionDescription(
   }
 
   /**
- * Returns a node's endpoint for a listener, or null if the node is fenced or does not have the listener.
- */
+   * Returns a node's endpoint for a listener, or null if the node is fenced or does not have the
+   * listener.
+   */
   public static NodeImage.@Nullable Endpoint endpoint(@Nullable NodeImage node, String listener) {
     return node == null || node.fenced() ? null : node.endpoint(listener);
   }

@@ -5,7 +5,8 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sets the {@code throttle_time_ms} field, which most response classes have but no common interface declares.
+ * Sets the {@code throttle_time_ms} field, which most response classes have but no common interface
+ * declares.
  */
 public final class ThrottleTime {
 
@@ -23,9 +24,7 @@ public final class ThrottleTime {
 
   private ThrottleTime() {}
 
-  /**
- * Sets the throttle time of a response, if it has that field.
- */
+  /** Sets the throttle time of a response, if it has that field. */
   public static void set(ApiMessage answer, int throttleMs) {
     Method setter = SETTERS.get(answer.getClass());
     if (setter != null) {

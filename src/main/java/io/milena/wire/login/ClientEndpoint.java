@@ -5,8 +5,8 @@ import java.util.Optional;
 import javax.net.ssl.SSLSession;
 
 /**
- * The connection of a client, as a custom principal builder sees it.
+ * The client connection details that are passed to a custom principal builder.
  *
- * @param session empty without TLS
+ * @param session the TLS session, or empty without TLS
  */
 public record ClientEndpoint(InetAddress address, Optional<SSLSession> session) {}

@@ -11,7 +11,7 @@ import org.apache.kafka.clients.admin.ScramMechanism;
 import org.apache.kafka.common.security.scram.ScramCredential;
 import org.jspecify.annotations.Nullable;
 
-/** The users and the delegation tokens that the metadata group knows. */
+/** Looks up SCRAM credentials and delegation tokens in the metadata image. */
 public final class ClusterCredentials implements Credentials {
 
   private final MetadataService metadata;
@@ -38,7 +38,7 @@ public final class ClusterCredentials implements Credentials {
   public @Nullable Token token(String id) {
     DelegationToken known = metadata.image().security().delegationTokens().get(id);
     return known == null
-            || known.owner().equals(JoinToken.OWNER) // nobody is to act in that name
+            || known.owner().equals(JoinToken.OWNER) // Join tokens cannot authenticate clients.
             || !tokenSecret.isThere()
             || known.expiresMs() <= clock.wallClockMs()
         ? null

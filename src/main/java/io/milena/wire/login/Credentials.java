@@ -3,10 +3,10 @@ package io.milena.wire.login;
 import org.apache.kafka.common.security.scram.ScramCredential;
 import org.jspecify.annotations.Nullable;
 
-/** What the cluster knows of its users; answered from memory. Thread-safe. */
+/** An in-memory view of the cluster's user credentials. Implementations are thread-safe. */
 public interface Credentials {
 
-  /** Of a cluster without users. */
+  /** The credentials of a cluster without users. */
   Credentials NONE =
       new Credentials() {
         @Override
@@ -21,25 +21,25 @@ public interface Credentials {
       };
 
   /**
-   * By what a user's password is recognised, or null.
+   * Returns a user's SCRAM credential, or null if there is none.
    *
    * @param mechanism {@code SCRAM-SHA-256} or {@code SCRAM-SHA-512}
    */
   @Nullable ScramCredential credential(String mechanism, String user);
 
-  /** A delegation token that is good now, or null. */
+  /** Returns the currently valid delegation token with this ID, or null. */
   @Nullable Token token(String id);
 
   /**
    * A delegation token (KIP-48).
    *
-   * @param owner name of the user that its bearer is taken for
-   * @param hmac its secret, in base 64, which is the password to its id
-   * @param expiresMs until when it is good, since 1970
+   * @param owner the name of the user that the token's bearer authenticates as
+   * @param hmac the token's Base64-encoded secret, which serves as the password for its ID
+   * @param expiresMs the expiry time, in milliseconds since the epoch
    */
   record Token(String owner, String hmac, long expiresMs) {
 
-    /** Without the secret, as it may end in a log. */
+    /** Omits the secret, because the result may be logged. */
     @Override
     public String toString() {
       return "Token[owner=" + owner + "]";

@@ -12,26 +12,27 @@ import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How far the login of one connection has come: what it may ask, who it is, and what it is
- * answered, in Kafka's words. Rules only, without clock, thread and cryptography.
+ * The SASL authentication state machine of one connection. It determines which requests are
+ * allowed, who the principal is, and which Kafka responses to send. It uses no clock, threads or
+ * cryptography.
  *
- * <p>A client asks for ApiVersions if it likes, agrees on a mechanism by SaslHandshake, and then
- * sends tokens until the mechanism is satisfied: as SaslAuthenticate requests, or bare where the
- * handshake had version 0. Once it is in, another SaslHandshake begins all that anew. A node of the
- * cluster shows its secret instead, and one that is to join its token.
+ * <p>A client optionally sends ApiVersions, negotiates a mechanism with SaslHandshake, and then
+ * sends SASL tokens until the mechanism completes. Tokens are sent in SaslAuthenticate requests, or
+ * as raw frames after a version 0 handshake. Another SaslHandshake starts re-authentication. A node
+ * of the cluster proves the cluster secret instead, and a joining node presents its join token.
  */
 final class Login {
 
   enum Phase {
-    /** ApiVersions and SaslHandshake are served, and nothing else. */
+    /** The only Kafka requests allowed are ApiVersions and SaslHandshake. */
     HANDSHAKE,
-    /** SaslAuthenticate is served, and nothing else. */
+    /** Only SaslAuthenticate is allowed. */
     TOKENS,
-    /** Every frame is a token. */
+    /** Every frame is a raw SASL token. */
     BARE_TOKENS,
-    /** Everything is served, until the session ends. */
+    /** All requests are allowed until the session expires. */
     DONE,
-    /** The connection is to be closed. */
+    /** Authentication failed, and the connection must be closed. */
     FAILED
   }
 
@@ -39,10 +40,10 @@ final class Login {
   private Phase phase = Phase.HANDSHAKE;
   private String mechanism = "";
 
-  /** Who has logged in, now or before the login that is under way. */
+  /** The authenticated principal. During re-authentication, it is the previous one. */
   private @Nullable KafkaPrincipal principal;
 
-  /** When the session ends, by the monotonic clock; null for never. */
+  /** The monotonic time at which the session expires, or null if it never does. */
   private @Nullable Long endNanos;
 
   private String failure = "";
@@ -55,26 +56,27 @@ final class Login {
     return phase;
   }
 
-  /** The mechanism agreed on. */
+  /** Returns the negotiated mechanism. */
   String mechanism() {
     return mechanism;
   }
 
-  /** Who has logged in; null before. */
+  /** Returns the authenticated principal, or null before authentication. */
   @Nullable KafkaPrincipal principal() {
     return principal;
   }
 
-  /** Why the client was not let in, for the log; once {@link Phase#FAILED}. */
+  /** Returns the reason for the log, once the phase is {@link Phase#FAILED}. */
   String failure() {
     return failure;
   }
 
   /**
-   * Whether a request may be served now.
+   * Checks whether a request is allowed in the current phase.
    *
-   * @param apiKey of any API, known or not, private or not
-   * @return null if it may, else why the connection is closed: one clause for the log
+   * @param apiKey any API key, including unknown and inter-node keys
+   * @return null if it is allowed, otherwise the reason for closing the connection, as a clause for
+   *     the log
    */
   @Nullable String refusal(short apiKey, long nowNanos) {
     return switch (phase) {
@@ -84,40 +86,40 @@ final class Login {
                   || apiKey == PrivateApi.NODE_PROOF
                   || apiKey == PrivateApi.JOIN
               ? null
-              : "it asked for %s without having logged in: this listener wants SASL, so set security.protocol, sasl.mechanism (%s) and sasl.jaas.config in the client"
+              : "the client sent %s before authenticating: this listener requires SASL, so set security.protocol, sasl.mechanism (%s) and sasl.jaas.config in the client"
                   .formatted(name(apiKey), String.join(" or ", rules.mechanisms()));
       case TOKENS ->
           apiKey == ApiKeys.SASL_AUTHENTICATE.id
               ? null
-              : "it asked for %s in the middle of its login".formatted(name(apiKey));
+              : "the client sent %s during SASL authentication".formatted(name(apiKey));
       case BARE_TOKENS -> null;
       case DONE ->
           endNanos == null || nowNanos - endNanos <= 0 || apiKey == ApiKeys.SASL_HANDSHAKE.id
               ? null
-              : "the session of %s has ended, and it did not log in again: use a client that does (KIP-368), or raise connections.max.reauth.ms"
+              : "the session of %s has expired without re-authentication: use a client that supports re-authentication (KIP-368), or increase connections.max.reauth.ms"
                   .formatted(principal);
-      case FAILED -> "it could not log in";
+      case FAILED -> "authentication failed";
     };
   }
 
   private static String name(short apiKey) {
     return PrivateApi.isPrivate(apiKey)
-        ? "what nodes ask each other"
+        ? "an inter-node request"
         : ApiKeys.hasId(apiKey) ? ApiKeys.forId(apiKey).name : "API " + apiKey;
   }
 
   /**
-   * Answers SaslHandshake, which {@link #refusal} has let through.
+   * Handles a SaslHandshake request that {@link #refusal} has allowed.
    *
-   * @param version 0 where bare tokens follow
+   * @param version the request version; raw tokens follow version 0
    */
   SaslHandshakeResponseData handshake(String asked, short version) {
-    // Who logs in again has to do it the same way.
+    // Re-authentication must use the same mechanism.
     List<String> allowed = principal == null ? rules.mechanisms() : List.of(mechanism);
     SaslHandshakeResponseData answer = new SaslHandshakeResponseData().setMechanisms(allowed);
     if (!allowed.contains(asked)) {
       fail(
-          "it wanted to log in by %s: set sasl.mechanism in the client to %s, or add it to sasl.enabled.mechanisms here"
+          "the client requested SASL mechanism %s, which is not enabled: set sasl.mechanism in the client to %s, or add the mechanism to sasl.enabled.mechanisms on this node"
               .formatted(SaslExchange.shown(asked), String.join(" or ", allowed)));
       return answer.setErrorCode(Errors.UNSUPPORTED_SASL_MECHANISM.code());
     }
@@ -126,14 +128,14 @@ final class Login {
     return answer;
   }
 
-  /** The peer is a node of this cluster, as it has shown by other means. */
+  /** Marks the peer as a node of this cluster that has authenticated without SASL. */
   void proved() {
     phase = Phase.DONE;
     principal = null;
     endNanos = null;
   }
 
-  /** Answers a token, of which the mechanism has thought this. */
+  /** Applies the mechanism's outcome for a token, and returns the response. */
   SaslAuthenticateResponseData answer(Outcome outcome, long nowMs, long nowNanos) {
     return switch (outcome) {
       case Outcome.Challenge(byte[] token) ->

@@ -4,15 +4,15 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * How a listener has its clients log in, under Kafka's names.
+ * The SASL settings of a listener.
  *
  * @param mechanisms {@code sasl.enabled.mechanisms}, one or more
- * @param sessionMaxMs {@code connections.max.reauth.ms} by mechanism: after this time a client has
- *     to log in again (KIP-368); 0 for never
- * @param failureDelayMs {@code connection.failed.authentication.delay.ms}: how long who could not
- *     log in waits to hear of it. Meanwhile the connection counts as any other
- * @param frameMaxBytes {@code sasl.server.max.receive.size}: largest frame before a login,
- *     inclusive, without its size field
+ * @param sessionMaxMs {@code connections.max.reauth.ms} by mechanism: the time after which a client
+ *     must re-authenticate (KIP-368), or 0 for never
+ * @param failureDelayMs {@code connection.failed.authentication.delay.ms}: the delay before an
+ *     authentication failure is reported. The connection counts toward connection limits meanwhile.
+ * @param frameMaxBytes {@code sasl.server.max.receive.size}: the maximum frame size before
+ *     authentication, excluding the size field
  */
 public record LoginRules(
     List<String> mechanisms,

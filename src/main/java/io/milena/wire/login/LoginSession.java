@@ -16,17 +16,19 @@ import org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The logins of one connection. On its network thread, but for the mechanisms' work, which is done
- * on the threads of {@link Logins}: the next request waits until it is.
+ * Runs the authentication and re-authentication of one connection. It is used on the connection's
+ * network thread. SASL tokens are evaluated on the threads of {@link Logins}, and the next request
+ * waits for the result.
  */
 public final class LoginSession implements SaslLogin {
 
   /**
-   * Of a message of PLAIN or SCRAM, whose server keeps what it is told while it waits for the next.
+   * The maximum size of a PLAIN or SCRAM message. The SASL server retains its contents while it
+   * waits for the next one.
    */
   private static final int MESSAGE_BYTES_MAX = 4 * 1024;
 
-  /** Of one with an OAuth token, which may list many groups. */
+  /** The maximum size of an OAUTHBEARER message, whose token may list many groups. */
   private static final int OAUTH_BYTES_MAX = 64 * 1024;
 
   private final Logins logins;
@@ -40,40 +42,43 @@ public final class LoginSession implements SaslLogin {
     this.login = new Login(logins.rules());
   }
 
-  /** Largest frame before the login, without its size field. */
+  /** Returns the maximum frame size before authentication, excluding the size field. */
   public int frameMaxBytes() {
     return logins.rules().frameMaxBytes();
   }
 
-  /** Whether the next frame is a bare token, and no request. */
+  /** Returns whether the next frame is a raw SASL token rather than a request. */
   public boolean takesBareToken() {
     return login.phase() == Login.Phase.BARE_TOKENS;
   }
 
-  /** Whether a client has logged in, and is not doing so again. */
+  /** Returns whether the client is authenticated and is not re-authenticating. */
   public boolean isDone() {
     return login.phase() == Login.Phase.DONE;
   }
 
-  /** The peer has shown that it is a node of this cluster, which is as good as a login. */
+  /**
+   * Marks the connection as authenticated, because the peer has proved that it is a node of this
+   * cluster.
+   */
   public void proved() {
     login.proved();
   }
 
-  /** Who has logged in; null before. */
+  /** Returns the authenticated principal, or null before authentication. */
   public @Nullable KafkaPrincipal principal() {
     return login.principal();
   }
 
-  /** Why the client was not let in and is to go, one clause for the log; null unless it is. */
+  /** Returns why authentication failed, as a clause for the log, or null if it has not failed. */
   public @Nullable String failure() {
     return login.phase() == Login.Phase.FAILED ? login.failure() : null;
   }
 
   /**
-   * Whether a request may be served now.
+   * Checks whether a request is allowed now.
    *
-   * @return null if it may, else why the connection is closed, one clause for the log
+   * @return null if it is, otherwise the reason for closing the connection, as a clause for the log
    */
   public @Nullable String refusal(short apiKey) {
     return login.refusal(apiKey, logins.clock().monotonicNanos());
@@ -106,7 +111,7 @@ public final class LoginSession implements SaslLogin {
             : MESSAGE_BYTES_MAX;
     if (message.length > bytesMax) {
       connection.closeConnection(
-          "it sent %d bytes to log in, where %s takes %d"
+          "the client sent a SASL message of %d bytes, but the limit for %s is %d"
               .formatted(message.length, login.mechanism(), bytesMax));
       return CompletableFuture.completedFuture(new SaslAuthenticateResponseData());
     }
@@ -129,9 +134,10 @@ public final class LoginSession implements SaslLogin {
             });
           });
     } catch (RejectedExecutionException full) {
-      // Without an answer its client tries again, which it would not after a refusal.
+      // Clients retry after a disconnect, but treat an authentication error as fatal.
       connection.closeConnection(
-          "%d logins wait already; it may try again".formatted(Logins.WAITING_MAX));
+          "%d authentication attempts are already queued; the client can retry"
+              .formatted(Logins.WAITING_MAX));
       answered.complete(new SaslAuthenticateResponseData());
     }
     return answered;
@@ -141,7 +147,7 @@ public final class LoginSession implements SaslLogin {
     return !(outcome instanceof Outcome.Challenge);
   }
 
-  /** A refusal is told late, so that guessing takes time. */
+  /** Completes a response. Failures are delayed to slow down password guessing. */
   private <T> void answer(ConnectionContext connection, CompletableFuture<T> answered, T answer) {
     long delayMs = logins.rules().failureDelayMs();
     if (failure() != null && delayMs > 0) {

@@ -20,12 +20,12 @@ import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.requests.RequestHeader;
 import org.jspecify.annotations.Nullable;
 
-/** The logins to one listener. Thread-safe. */
+/** Authenticates the clients of one listener. This class is thread-safe. */
 public final class Logins {
 
   /**
-   * Tokens that may wait for a thread. Each is of another connection; those that come beyond it are
-   * closed.
+   * The maximum number of SASL tokens that wait for a thread, one per connection. Further
+   * connections are closed.
    */
   static final int WAITING_MAX = 5_000;
 
@@ -38,7 +38,9 @@ public final class Logins {
   private final ThreadPoolExecutor threads;
 
   /**
-   * @param users by mechanism, for each that the rules name
+   * Creates an authenticator.
+   *
+   * @param users the credential source for each enabled mechanism
    */
   Logins(
       LoginRules rules,
@@ -49,7 +51,7 @@ public final class Logins {
     this.rules = rules;
     this.users = Map.copyOf(users);
     this.clock = clock;
-    // Half of the cores at most: those who are in are served meanwhile.
+    // Use at most half of the cores, so that authenticated clients are still served.
     int count = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
     this.threads =
         new ThreadPoolExecutor(
@@ -62,15 +64,15 @@ public final class Logins {
     threads.allowCoreThreadTimeOut(true);
   }
 
-  /** For a connection that has just been accepted. */
+  /** Starts a session for a newly accepted connection. */
   public LoginSession begin(Supplier<ClientEndpoint> client) {
     return new LoginSession(this, client);
   }
 
   /**
-   * Has a client log in whose connection has a thread to itself. Blocks.
+   * Authenticates a client on a connection that has a dedicated thread. Blocks.
    *
-   * @throws IOException when it does not, with the reason
+   * @throws IOException with the reason, if authentication fails
    */
   public void await(ClientEndpoint client, DataInputStream in, OutputStream out)
       throws IOException {
@@ -79,7 +81,8 @@ public final class Logins {
     while (login.phase() != Login.Phase.DONE) {
       int sizeBytes = in.readInt();
       if (sizeBytes < Short.BYTES || sizeBytes > rules.frameMaxBytes()) {
-        throw new IOException("a frame of " + sizeBytes + " bytes within a login");
+        throw new IOException(
+            "invalid frame size of " + sizeBytes + " bytes during authentication");
       }
       ByteBuffer frame = ByteBuffer.allocate(sizeBytes);
       in.readFully(frame.array());
@@ -101,10 +104,10 @@ public final class Logins {
               login.answer(
                   exchange.evaluate(next.authBytes()), clock.wallClockMs(), clock.monotonicNanos());
         } else {
-          throw new IOException(header.apiKey().name + " is not served within this login");
+          throw new IOException(header.apiKey().name + " is not allowed during authentication");
         }
       } catch (RuntimeException unreadable) {
-        throw new IOException("a request that cannot be read within a login", unreadable);
+        throw new IOException("malformed request during authentication", unreadable);
       }
       out.write(
           PeerLogin.frame(
@@ -137,7 +140,7 @@ public final class Logins {
   SaslExchange exchange(String mechanism, ClientEndpoint client) {
     Users known = users.get(mechanism);
     if (known == null) {
-      throw new IllegalStateException("no users for mechanism " + mechanism);
+      throw new IllegalStateException("No credential source for mechanism " + mechanism);
     }
     PrincipalPlugin custom = principals;
     return custom == null

@@ -37,7 +37,9 @@ final class OAuthLogin implements AuthenticateCallbackHandler {
   private SaslExtensions extensions = SaslExtensions.empty();
 
   /**
-   * @param settings those of the listener and mechanism, without their prefixes
+   * Creates a token source.
+   *
+   * @param settings the settings of the listener and mechanism, without their prefixes
    */
   OAuthLogin(
       Map<String, String> settings,

@@ -3,27 +3,28 @@ package io.milena.wire.login;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.jspecify.annotations.Nullable;
 
-/** What a mechanism makes of a client's token. */
+/** The result of evaluating a client's SASL token. */
 sealed interface Outcome {
 
-  /** It has another question. */
-  @SuppressWarnings("ArrayRecordComponent") // handed on, never compared
+  /** The mechanism sends a challenge and needs another token. */
+  @SuppressWarnings("ArrayRecordComponent") // Passed on, never compared.
   record Challenge(byte[] token) implements Outcome {}
 
   /**
-   * The client is who it says.
+   * The client is authenticated.
    *
-   * @param expiresMs until when its credential is good, since 1970; null for ever
+   * @param expiresMs when its credential expires, in milliseconds since the epoch, or null if it
+   *     never does
    */
   @SuppressWarnings("ArrayRecordComponent")
   record Accepted(byte[] token, KafkaPrincipal principal, @Nullable Long expiresMs)
       implements Outcome {}
 
   /**
-   * The client is not let in.
+   * Authentication failed.
    *
-   * @param message for the client; null for the one that tells it nothing
-   * @param reason for the log: who tried, what was wrong and how to mend it
+   * @param message the error message for the client, or null for the generic one
+   * @param reason the log message, which names the user, the problem and the remedy
    */
   record Refused(@Nullable String message, String reason) implements Outcome {}
 }

@@ -31,12 +31,13 @@ import org.apache.kafka.common.security.scram.internals.ScramSaslClient;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How this node logs in to the listeners of others: {@code sasl.mechanism.inter.broker.protocol},
- * with the user that {@code sasl.jaas.config} names for it. Immutable.
+ * The SASL client with which this node authenticates to other nodes' listeners. It uses {@code
+ * sasl.mechanism.inter.broker.protocol} and the user from that mechanism's {@code
+ * sasl.jaas.config}. This class is immutable.
  */
 public final class PeerLogin {
 
-  /** Largest answer to a login, without its size field. */
+  /** The maximum size of a response during authentication, excluding the size field. */
   public static final int ANSWER_BYTES_MAX = 64 * 1024;
 
   private static final short VERSION = 1;
@@ -48,9 +49,12 @@ public final class PeerLogin {
   private final @Nullable OAuthLogin oauth;
 
   /**
-   * @param mechanism PLAIN or one of SCRAM
-   * @param user null where none is configured: then logging in fails, with what to do
-   * @param setting where it would be
+   * Creates an authenticator that uses a password.
+   *
+   * @param mechanism PLAIN or a SCRAM mechanism
+   * @param user the user name, or null if none is configured, in which case authentication fails
+   *     with instructions
+   * @param setting the name of the setting that holds the credentials
    */
   PeerLogin(String mechanism, @Nullable String user, @Nullable String password, String setting) {
     this.mechanism = mechanism;
@@ -60,21 +64,24 @@ public final class PeerLogin {
     this.oauth = null;
   }
 
-  /** Creates a login with OAUTHBEARER. */
+  /** Creates an authenticator that uses OAUTHBEARER. */
   PeerLogin(OAuthLogin oauth) {
     this.mechanism = OAuthBearerLoginModule.OAUTHBEARER_MECHANISM;
-    this.user = "its OAuth token";
+    this.user = "the OAuth token";
     this.password = "";
     this.setting = SaslConfigs.SASL_LOGIN_CALLBACK_HANDLER_CLASS;
     this.oauth = oauth;
   }
 
-  /** For one connection. */
+  /** Starts authenticating one connection. */
   public Attempt begin() throws IOException {
     return new Attempt();
   }
 
-  /** One login: requests out, answers in. Used by one thread at a time. */
+  /**
+   * One authentication attempt, which produces requests and consumes responses. It is not
+   * thread-safe.
+   */
   public final class Attempt {
 
     private final SaslClient client;
@@ -83,8 +90,8 @@ public final class PeerLogin {
     private Attempt() throws IOException {
       if (user == null || password == null) {
         throw new IOException(
-            "it wants a login, and this node has none for it: add username=\"...\" and"
-                + " password=\"...\" to "
+            "the listener requires authentication, but no credentials are configured: add"
+                + " username=\"...\" and password=\"...\" to "
                 + setting);
       }
       this.client = client();
@@ -120,24 +127,25 @@ public final class PeerLogin {
       };
     }
 
-    /** The first request, as a frame with its size. */
+    /** Returns the first request as a size-prefixed frame. */
     public byte[] first() {
       return frame(ApiKeys.SASL_HANDSHAKE, new SaslHandshakeRequestData().setMechanism(mechanism));
     }
 
     /**
-     * Takes an answer.
+     * Processes a response.
      *
-     * @param answer a frame's bytes behind the correlation id
-     * @return the next request, or null when this node is logged in
-     * @throws IOException when it is not let in, with why
+     * @param answer the bytes of the frame after the correlation ID
+     * @return the next request, or null once authentication is complete
+     * @throws IOException with the reason, if authentication fails
      */
     public byte @Nullable [] next(ByteBuffer answer) throws IOException {
       byte[] token;
       try {
         token = isAgreed ? answered(answer) : agreed(answer);
       } catch (RuntimeException unreadable) {
-        throw new IOException("it answered a login with something else", unreadable);
+        throw new IOException(
+            "the node sent a malformed response during authentication", unreadable);
       }
       return token == null
           ? null
@@ -149,7 +157,7 @@ public final class PeerLogin {
           new SaslHandshakeResponseData(new ByteBufferAccessor(answer), VERSION);
       if (agreed.errorCode() != Errors.NONE.code()) {
         throw new IOException(
-            "it does not take logins by %s, but by %s: change sasl.mechanism.inter.broker.protocol"
+            "the node does not support SASL mechanism %s, only %s: change sasl.mechanism.inter.broker.protocol"
                 .formatted(mechanism, String.join(" or ", agreed.mechanisms())));
       }
       isAgreed = true;
@@ -161,11 +169,11 @@ public final class PeerLogin {
           new SaslAuthenticateResponseData(new ByteBufferAccessor(answer), VERSION);
       if (answered.errorCode() != Errors.NONE.code()) {
         throw new IOException(
-            "it does not let in %s, of %s: %s"
+            "authentication failed for %s from %s: %s"
                 .formatted(
                     SaslExchange.shown(String.valueOf(user)), setting, answered.errorMessage()));
       }
-      // The last answer of SCRAM proves that the other node knows the password, too.
+      // SCRAM's final message proves that the other node also has the credential.
       byte[] next = client.isComplete() ? null : client.evaluateChallenge(answered.authBytes());
       return client.isComplete() ? null : next;
     }
@@ -176,7 +184,7 @@ public final class PeerLogin {
     return frame(header.data(), header.headerVersion(), request, VERSION);
   }
 
-  /** A whole frame, with its size field. */
+  /** Serializes a message as a size-prefixed frame. */
   static byte[] frame(Message header, short headerVersion, ApiMessage body, short version) {
     ByteBuffer bytes = RequestUtils.serialize(header, headerVersion, body, version);
     return ByteBuffer.allocate(Integer.BYTES + bytes.remaining())

@@ -20,18 +20,18 @@ import org.apache.kafka.common.security.scram.internals.ScramMechanism;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks PLAIN passwords against the users of {@code sasl.jaas.config}, and against SCRAM
- * credentials where the caller admits those users too.
+ * Checks PLAIN passwords against the users in {@code sasl.jaas.config} and, optionally, against
+ * SCRAM credentials.
  *
- * <p>Such a check takes milliseconds on purpose. So of passwords that were right an HMAC is
- * remembered, under a key that exists in this process only.
+ * <p>A SCRAM check is deliberately slow and takes milliseconds. An HMAC of each verified password
+ * is therefore cached, under a key that exists only in this process.
  */
 final class PlainUsers implements Users {
 
-  /** A longer one is wrong: SCRAM hashes it 4096 times and more. */
+  /** Longer passwords are rejected, because SCRAM hashes a password at least 4096 times. */
   private static final int PASSWORD_CHARACTERS_MAX = 1_024;
 
-  /** Users whose last password is remembered; who came first is forgotten first. */
+  /** The maximum number of users with a cached password. The oldest entry is evicted first. */
   private static final int REMEMBERED_MAX = 10_000;
 
   private static final String HMAC = "HmacSHA256";
@@ -48,16 +48,19 @@ final class PlainUsers implements Users {
       };
 
   /**
-   * A password that was right.
+   * A verified password.
    *
-   * @param storedKey of the credential that it was right for: the user may get another
+   * @param storedKey the stored key of the credential that it matched, which detects a password
+   *     change
    */
   @SuppressWarnings("ArrayRecordComponent")
   private record Remembered(byte[] storedKey, byte[] hmac) {}
 
   /**
-   * @param passwords by user, of {@code sasl.jaas.config}
-   * @param scramUsers the SCRAM users that are admitted too, by mechanism
+   * Creates a checker.
+   *
+   * @param passwords the passwords from {@code sasl.jaas.config}, by user
+   * @param scramUsers the SCRAM users that are also accepted, by mechanism
    */
   PlainUsers(Map<String, String> passwords, Map<ScramMechanism, Users> scramUsers) {
     this.passwords = Map.copyOf(passwords);
@@ -79,7 +82,7 @@ final class PlainUsers implements Users {
       claim.authenticated(
           MessageDigest.isEqual(configured.getBytes(UTF_8), password.getBytes(UTF_8)));
     } else if (scramUsers.isEmpty()) {
-      return "there is no such user: add user_NAME=\"PASSWORD\" to the listener's PLAIN"
+      return "unknown user: add user_NAME=\"PASSWORD\" to the listener's PLAIN"
           + " sasl.jaas.config";
     } else {
       boolean isKnown = false;

@@ -11,12 +11,12 @@ import org.apache.kafka.common.security.plain.internals.PlainSaslServer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Logins by what one request says, as HTTP has them: a password or a token, of the users that the
- * Kafka listeners know. Thread-safe.
+ * Authenticates a single HTTP request by its password or bearer token, against the same users as
+ * the Kafka listeners. This class is thread-safe.
  */
 public final class RequestLogins {
 
-  /** How a client of the SASL mechanism takes note of a refusal (RFC 7628). */
+  /** The message with which an OAUTHBEARER client acknowledges an error (RFC 7628). */
   private static final byte[] NOTED = {1};
 
   private final Logins logins;
@@ -26,22 +26,23 @@ public final class RequestLogins {
   }
 
   /**
-   * What became of a login.
+   * The result of an authentication attempt.
    *
-   * @param principal who has logged in; null for nobody
-   * @param expiresMs until when that is good, since 1970; {@link Long#MAX_VALUE} for ever
-   * @param refusal why nobody has, for the log: who tried, what was wrong and how to mend it
+   * @param principal the authenticated principal, or null if authentication failed
+   * @param expiresMs when the result expires, in milliseconds since the epoch, or {@link
+   *     Long#MAX_VALUE} if it never does
+   * @param refusal the log message for a failure, which names the user, the problem and the remedy
    */
   public record Verdict(@Nullable KafkaPrincipal principal, long expiresMs, String refusal) {}
 
-  /** Whether there are tokens to log in by. */
+  /** Returns whether OAuth bearer tokens are accepted. */
   public boolean takesTokens() {
     return logins.rules().mechanisms().contains(OAuthBearerLoginModule.OAUTHBEARER_MECHANISM);
   }
 
   /**
-   * {@code connections.max.reauth.ms}, the least of all mechanisms; {@link Long#MAX_VALUE} for
-   * none.
+   * Returns the lowest {@code connections.max.reauth.ms} of all mechanisms, or {@link
+   * Long#MAX_VALUE} if none is set.
    */
   public long sessionMaxMs() {
     return logins.rules().sessionMaxMs().values().stream()
@@ -49,7 +50,7 @@ public final class RequestLogins {
         .reduce(Long.MAX_VALUE, Math::min);
   }
 
-  /** How long who could not log in waits to hear of it. */
+  /** Returns the delay in milliseconds before an authentication failure is reported. */
   public long failureDelayMs() {
     return logins.rules().failureDelayMs();
   }
@@ -57,14 +58,14 @@ public final class RequestLogins {
   /**
    * Checks a password.
    *
-   * @return the verdict, on a thread for logins
-   * @throws java.util.concurrent.RejectedExecutionException when too many wait for theirs
+   * @return the result, completed on an authentication thread
+   * @throws java.util.concurrent.RejectedExecutionException if too many attempts are queued
    */
   public CompletionStage<Verdict> byPassword(ClientEndpoint client, String user, String password) {
     return evaluate(client, PlainSaslServer.PLAIN_MECHANISM, "\0" + user + "\0" + password);
   }
 
-  /** Checks an OAuth token, as {@link #byPassword} does a password. */
+  /** Checks an OAuth token, with the same contract as {@link #byPassword}. */
   public CompletionStage<Verdict> byToken(ClientEndpoint client, String token) {
     return evaluate(
         client, OAuthBearerLoginModule.OAUTHBEARER_MECHANISM, "n,,\1auth=Bearer " + token + "\1\1");
@@ -94,7 +95,8 @@ public final class RequestLogins {
             case Outcome.Accepted(_, KafkaPrincipal principal, Long expiresMs) ->
                 new Verdict(principal, expiresMs == null ? Long.MAX_VALUE : expiresMs, "");
             case Outcome.Refused(_, String reason) -> new Verdict(null, 0, reason);
-            case Outcome.Challenge _ -> new Verdict(null, 0, "it did not say all at once");
+            case Outcome.Challenge _ ->
+                new Verdict(null, 0, "the SASL exchange did not complete in one step");
           };
         },
         logins.threads());

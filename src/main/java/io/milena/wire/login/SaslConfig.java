@@ -37,8 +37,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The SASL settings of a listener, as Kafka's brokers have them: a setting may be for one listener
- * ({@code listener.name.NAME.…}), and there for one mechanism ({@code listener.name.NAME.plain.…}).
+ * Reads a listener's SASL settings. As in Kafka, a setting can be overridden for one listener
+ * ({@code listener.name.NAME.…}) and for one of its mechanisms ({@code
+ * listener.name.NAME.plain.…}).
  */
 public final class SaslConfig {
 
@@ -57,10 +58,10 @@ public final class SaslConfig {
           OAuthBearerValidatorCallbackHandler.class.getName(),
           OAuthBearerUnsecuredValidatorCallbackHandler.class.getName());
 
-  /** Kafka's is GSSAPI, which is not here. */
+  /** Kafka's default is GSSAPI, which Milena does not support. */
   private static final String MECHANISMS_DEFAULT = "SCRAM-SHA-256,SCRAM-SHA-512";
 
-  /** Kafka's classes want one, with or without options. */
+  /** The default JAAS entry for OAUTHBEARER. Kafka's classes require one, even without options. */
   private static final AppConfigurationEntry BEARERS =
       new AppConfigurationEntry(
           OAuthBearerLoginModule.class.getName(), LoginModuleControlFlag.REQUIRED, Map.of());
@@ -82,11 +83,12 @@ public final class SaslConfig {
   }
 
   /**
-   * Reads them. Where tokens are signed by an OAuth provider, its keys are fetched.
+   * Creates a listener's authenticator. If an OAuth provider signs the tokens, its keys are
+   * fetched.
    *
-   * @param listener its name
-   * @param settings of the node, by Kafka's names
-   * @throws ConfigException for what is wrong or not there, without secrets
+   * @param listener the listener name
+   * @param settings the node's settings, under their Kafka names
+   * @throws ConfigException if a setting is invalid or missing; the message contains no secrets
    */
   public static Logins logins(
       String listener,
@@ -152,10 +154,10 @@ public final class SaslConfig {
   }
 
   /**
-   * How this node logs in to that listener of a cluster that it is to join. Later the nodes know
-   * each other by the cluster's secret.
+   * Returns the authenticator that this node uses for a listener of the cluster that it is joining.
+   * After joining, nodes authenticate with the cluster secret.
    *
-   * @throws ConfigException for a mechanism that nodes don't log in by
+   * @throws ConfigException if the mechanism is not supported between nodes
    */
   public static PeerLogin ofNewcomer(
       String listener, Map<String, String> settings, ServerPlugins plugins) {
@@ -176,7 +178,7 @@ public final class SaslConfig {
     }
     if (!isByPassword(mechanism)) {
       throw new ConfigException(
-          "%s is %s: nodes log in to each other by PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER"
+          "%s is %s, but nodes can authenticate to each other only with PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER"
               .formatted(
                   BrokerSecurityConfigs.SASL_MECHANISM_INTER_BROKER_PROTOCOL_CONFIG, mechanism));
     }
@@ -184,10 +186,10 @@ public final class SaslConfig {
   }
 
   /**
-   * How a client logs in by {@code sasl.mechanism} and {@code sasl.jaas.config}: where that is not
-   * by a password, connecting fails.
+   * Returns a client's authenticator, from {@code sasl.mechanism} and {@code sasl.jaas.config}. If
+   * the mechanism is not password-based, connecting fails.
    *
-   * @throws ConfigException where {@code sasl.jaas.config} cannot be read
+   * @throws ConfigException if {@code sasl.jaas.config} cannot be parsed
    */
   public static PeerLogin ofClient(Map<String, String> settings) {
     String mechanism = settings.getOrDefault(SaslConfigs.SASL_MECHANISM, "");
@@ -353,7 +355,7 @@ public final class SaslConfig {
       return bearers(plugins.securityConfigs(of(mechanism)));
     }
     throw new ConfigException(
-        "%s has %s: choose of PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 and OAUTHBEARER (there is no Kerberos)"
+        "%s contains the unsupported mechanism %s: use PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER (Kerberos is not supported)"
             .formatted(BrokerSecurityConfigs.SASL_ENABLED_MECHANISMS_CONFIG, mechanism));
   }
 
@@ -374,7 +376,10 @@ public final class SaslConfig {
     return passwords;
   }
 
-  /** Of a listener's own setting, else of the JVM's JAAS file; neither need be there. */
+  /**
+   * Returns the JAAS entries from the listener's setting, or else from the JVM's JAAS file. Both
+   * are optional.
+   */
   private List<AppConfigurationEntry> jaas(String mechanism) {
     String name = ListenerName.saslMechanismPrefix(mechanism) + SaslConfigs.SASL_JAAS_CONFIG;
     String text = settings.get(name);
@@ -390,10 +395,12 @@ public final class SaslConfig {
     }
   }
 
-  /** Without what it says, which may be a part of a password. */
+  /**
+   * Returns a parse error that omits the parser's message, which could contain part of a password.
+   */
   private static ConfigException unreadable(String setting) {
     return new ConfigException(
-        "%s cannot be read: write it as MODULE required NAME=\"VALUE\" NAME=\"VALUE\";"
+        "%s cannot be parsed: use the format MODULE required NAME=\"VALUE\" NAME=\"VALUE\";"
             .formatted(setting));
   }
 
@@ -428,7 +435,7 @@ public final class SaslConfig {
         throw wrong;
       } catch (KafkaException unreachable) {
         throw new ConfigException(
-            "the keys of %s, which %s names, cannot be had: %s"
+            "cannot fetch the signing keys from %s (%s): %s"
                 .formatted(
                     keys,
                     SaslConfigs.SASL_OAUTHBEARER_JWKS_ENDPOINT_URL,
@@ -437,8 +444,8 @@ public final class SaslConfig {
       return new TokenUsers(validator);
     }
     LOG.warn(
-        "Listener {} lets in whoever says who they are, as it takes OAUTHBEARER tokens that nobody"
-            + " has signed: set {}, unless this is for development",
+        "Listener {} accepts unsigned OAUTHBEARER tokens, so any client can impersonate any user:"
+            + " set {} unless this is a development cluster",
         listener.value(),
         SaslConfigs.SASL_OAUTHBEARER_JWKS_ENDPOINT_URL);
     OAuthBearerUnsecuredValidatorCallbackHandler unsigned =
@@ -451,8 +458,8 @@ public final class SaslConfig {
   }
 
   /**
-   * Kafka wants each address named in a property of the JVM, against clients of others' making that
-   * configure themselves. Here who runs the node has just named it.
+   * Adds a URL to Kafka's allow list, a system property that protects against client configurations
+   * from untrusted users. Here the URL comes from the node's operator.
    */
   private static void allow(String url) {
     String property = BrokerSecurityConfigs.ALLOWED_SASL_OAUTHBEARER_URLS_CONFIG;

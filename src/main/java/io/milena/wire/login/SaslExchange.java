@@ -25,13 +25,19 @@ import org.apache.kafka.common.security.scram.internals.ScramMechanism;
 import org.apache.kafka.common.security.scram.internals.ScramSaslServer;
 import org.jspecify.annotations.Nullable;
 
-/** The tokens of one login, from the first to the last. Used by one thread at a time. */
+/**
+ * The server side of one SASL exchange, from the first token to the last. This class is not
+ * thread-safe.
+ */
 final class SaslExchange implements AuthenticateCallbackHandler {
 
   static final String WRONG_PASSWORD =
-      "the password is wrong: correct it in the client, or give the user another";
+      "the password is wrong: correct it in the client, or reset the user's password";
 
-  /** What Kafka's SCRAM server says of clients that repeat a nonce wrongly (CVE-2024-56128). */
+  /**
+   * The message of Kafka's SCRAM server for a client that echoes the nonce incorrectly
+   * (CVE-2024-56128).
+   */
   private static final String WRONG_NONCE = "Invalid client nonce";
 
   private static final int SHOWN_CHARACTERS_MAX = 100;
@@ -40,13 +46,15 @@ final class SaslExchange implements AuthenticateCallbackHandler {
   private final SaslServer server;
   private final Function<SaslServer, KafkaPrincipal> principals;
 
-  /** Whom the client says it is. */
+  /** The user name that the client claims. */
   private @Nullable String user;
 
   private @Nullable String reason;
 
   /**
-   * @param mechanism PLAIN, OAUTHBEARER, or one of SCRAM
+   * Creates an exchange.
+   *
+   * @param mechanism PLAIN, OAUTHBEARER or a SCRAM mechanism
    * @param principals builds the principal once the server has authenticated the client
    */
   SaslExchange(String mechanism, Users users, Function<SaslServer, KafkaPrincipal> principals) {
@@ -76,7 +84,7 @@ final class SaslExchange implements AuthenticateCallbackHandler {
     }
   }
 
-  /** Takes a token of the client; may take milliseconds. */
+  /** Evaluates a client's token. This may take milliseconds. */
   Outcome evaluate(byte[] token) {
     try {
       byte[] answer = server.evaluateResponse(token);
@@ -85,7 +93,8 @@ final class SaslExchange implements AuthenticateCallbackHandler {
     } catch (SaslAuthenticationException refused) {
       return new Outcome.Refused(refused.getMessage(), reason(refused));
     } catch (SaslException | RuntimeException | StackOverflowError refused) {
-      // Only the first may tell a client why; the others are what odd tokens do to their parsers.
+      // Only a SaslAuthenticationException has a message for the client. Malformed tokens cause the
+      // unchecked exceptions.
       return new Outcome.Refused(null, reason(refused));
     }
   }
@@ -99,7 +108,7 @@ final class SaslExchange implements AuthenticateCallbackHandler {
     try {
       principal = principals.apply(server);
     } catch (KafkaException rejected) {
-      reason = "principal.builder.class rejected it: " + rejected.getMessage();
+      reason = "principal.builder.class rejected the client: " + rejected.getMessage();
       throw rejected;
     }
     if (byToken) {
@@ -117,15 +126,18 @@ final class SaslExchange implements AuthenticateCallbackHandler {
     if (why == null && refused instanceof SaslAuthenticationException) {
       why = message;
     } else if (why == null && message.startsWith(WRONG_NONCE)) {
-      why = "its client is librdkafka before 2.6.1, or has the same mistake: update it";
+      why = "invalid SCRAM nonce, a known bug in librdkafka before 2.6.1: upgrade the client";
     } else if (why == null) {
-      why = user == null ? "its token is none of this mechanism's" : WRONG_PASSWORD;
+      why = user == null ? "malformed SASL message for this mechanism" : WRONG_PASSWORD;
     }
-    return "%s could not log in by %s: %s"
-        .formatted(user == null ? "it" : shown(user), server.getMechanismName(), why);
+    return "%s failed to authenticate with %s: %s"
+        .formatted(user == null ? "the client" : shown(user), server.getMechanismName(), why);
   }
 
-  /** A client's text, for a log: on one line and not too long. */
+  /**
+   * Sanitizes client-supplied text for the log by quoting it, replacing control characters and
+   * limiting its length.
+   */
   static String shown(String text) {
     String start =
         text.length() > SHOWN_CHARACTERS_MAX

@@ -10,7 +10,10 @@ import org.apache.kafka.common.security.scram.internals.ScramMechanism;
 import org.apache.kafka.common.security.token.delegation.internals.DelegationTokenCredentialCallback;
 import org.jspecify.annotations.Nullable;
 
-/** The users of SCRAM, and the bearers of delegation tokens, who log in by it too (KIP-48). */
+/**
+ * Supplies the credentials of SCRAM users and of delegation tokens, which also authenticate with
+ * SCRAM (KIP-48).
+ */
 record ScramUsers(ScramMechanism mechanism, Credentials credentials) implements Users {
 
   @Override
@@ -21,7 +24,7 @@ record ScramUsers(ScramMechanism mechanism, Credentials credentials) implements 
       case DelegationTokenCredentialCallback token -> {
         Credentials.Token known = credentials.token(name);
         if (known == null) {
-          return "there is no such delegation token, or it has expired: create another with"
+          return "the delegation token does not exist or has expired: create a new one with"
               + " kafka-delegation-tokens.sh";
         }
         token.scramCredential(credential(known));
@@ -41,11 +44,14 @@ record ScramUsers(ScramMechanism mechanism, Credentials credentials) implements 
   }
 
   static String missing(String mechanism) {
-    return "there is no such user with a password for %s: create them with bin/milena users create"
+    return "no such user has a %s credential: create the user with bin/milena users create"
         .formatted(mechanism);
   }
 
-  /** Derived for each login, as only the bearers of a token have its secret and not the nodes. */
+  /**
+   * Derives a token's SCRAM credential for each authentication, because nodes do not store token
+   * secrets.
+   */
   private ScramCredential credential(Credentials.Token token) {
     try {
       return new ScramFormatter(mechanism)

@@ -9,8 +9,8 @@ import org.apache.kafka.common.security.oauthbearer.OAuthBearerValidatorCallback
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whoever bears a signed token of an OAuth provider (KIP-768). Kafka's own callback handler would
- * do, but it logs tokens that it refuses.
+ * Validates signed tokens from an OAuth provider (KIP-768). It replaces Kafka's callback handler,
+ * which logs the tokens that it rejects.
  */
 record TokenUsers(JwtValidator validator) implements Users {
 

@@ -6,15 +6,18 @@ import javax.security.auth.callback.NameCallback;
 import javax.security.auth.callback.UnsupportedCallbackException;
 import org.jspecify.annotations.Nullable;
 
-/** Those who may log in by a mechanism. May take milliseconds to answer. Thread-safe. */
+/**
+ * The source of credentials for one SASL mechanism. Calls may take milliseconds. Implementations
+ * are thread-safe.
+ */
 interface Users {
 
   /**
-   * Answers what the mechanism's SASL server asks.
+   * Handles a callback from the mechanism's SASL server.
    *
-   * @param user whom the client says it is; null where the mechanism names nobody
-   * @return what is wrong with the client's claim and how to mend it, one clause for the log and
-   *     without a secret; null for nothing, or where only the SASL server finds out
+   * @param user the user name that the client claims, or null if the mechanism has none
+   * @return the problem with the client's credentials and its remedy, as a clause for the log that
+   *     contains no secrets; or null if there is none or only the SASL server can detect it
    */
   @Nullable String answer(@Nullable String user, Callback callback)
       throws IOException, UnsupportedCallbackException;

@@ -1,6 +1,7 @@
 /**
- * SASL: who may log in to a Kafka listener, and what a connection may ask before it has. {@code
- * Login} has the rules; the SASL servers of kafka-clients do the cryptography.
+ * SASL authentication for the Kafka listeners, including which requests are allowed before it.
+ * {@link io.milena.wire.login.Login} is the state machine, and the SASL servers of kafka-clients do
+ * the cryptography.
  */
 @NullMarked
 package io.milena.wire.login;

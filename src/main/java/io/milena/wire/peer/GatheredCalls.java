@@ -8,28 +8,32 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
 
 /**
- * Asks one thing at a time of each addressee, and gathers what comes meanwhile into the next
- * question. Any thread.
+ * Keeps at most one request in flight per destination, and batches the items that arrive meanwhile
+ * into the next request. This class is thread-safe.
  *
- * @param <T> who is asked
- * @param <Q> a part of a question, which knows itself what to do with its answer
+ * @param <T> the destination type
+ * @param <Q> an item of a request, which carries its own completion
  */
 public final class GatheredCalls<T, Q> {
 
   private final BiFunction<T, List<Q>, CompletionStage<?>> ask;
 
-  /** What waits for those who are being asked; guarded by itself. */
+  /**
+   * The queued items of each destination that has a request in flight. Guarded by its own monitor.
+   */
   private final Map<T, List<Q>> waiting = new HashMap<>();
 
   /**
-   * @param ask asks all that is in the list at once; completes, however that went, when the next
-   *     question may be asked
+   * Creates a batcher.
+   *
+   * @param ask sends all items in one request. When its stage completes, successfully or not, the
+   *     next request may be sent.
    */
   public GatheredCalls(BiFunction<T, List<Q>, CompletionStage<?>> ask) {
     this.ask = ask;
   }
 
-  /** Asks now, or as soon as the last question has been answered. */
+  /** Sends an item immediately, or as soon as the destination's in-flight request completes. */
   public void ask(T addressee, Q question) {
     synchronized (waiting) {
       List<Q> gathered = waiting.get(addressee);

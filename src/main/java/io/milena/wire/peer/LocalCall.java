@@ -16,20 +16,23 @@ import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 
 /**
- * A request to a handler of this very node, in place of a connection: what runs for it runs one at
- * a time.
+ * The context of a request that is passed to a local handler without a connection. Its tasks run
+ * one at a time, as they would on a network thread.
  */
 public final class LocalCall implements RequestContext {
 
   private static final AtomicLong NEXT_ID = new AtomicLong(Long.MAX_VALUE / 2);
 
-  /** Runs tasks later. */
+  /** Schedules delayed tasks. */
   @FunctionalInterface
   public interface Timers {
     TimerTask schedule(long delayMs, Runnable task);
   }
 
-  /** Counts partitions that are to be created or deleted; only if strict may it refuse them. */
+  /**
+   * Charges partitions that are to be created or deleted to a quota. It may reject them only in
+   * strict mode.
+   */
   @FunctionalInterface
   public interface MutationQuota {
     boolean admits(int partitions, boolean isStrict);
@@ -46,10 +49,12 @@ public final class LocalCall implements RequestContext {
   private boolean running;
 
   /**
-   * @param client whose rights count
-   * @param listenerName clients of which listener to answer as
-   * @param executor runs the handler and what waits for it
-   * @param quota the client's
+   * Creates a call.
+   *
+   * @param client the caller whose permissions apply
+   * @param listenerName the listener whose endpoints appear in the response
+   * @param executor runs the handler and the stages that depend on it
+   * @param quota the client's controller mutation quota
    */
   public LocalCall(
       RequestHeader header,
@@ -66,7 +71,10 @@ public final class LocalCall implements RequestContext {
     this.quota = quota;
   }
 
-  /** The answer, on one of the executor's threads; fails as the handler does. */
+  /**
+   * Invokes a handler. The returned stage completes on an executor thread with the handler's
+   * response or failure.
+   */
   public <T extends ApiMessage> CompletionStage<T> ask(
       ApiHandler handler, ApiMessage request, Class<T> answer) {
     CompletableFuture<T> result = new CompletableFuture<>();
@@ -160,6 +168,6 @@ public final class LocalCall implements RequestContext {
 
   @Override
   public void onClose(Runnable task) {
-    // Nobody hangs up on a call from within: it is answered, or times out by itself.
+    // A local call has no connection that could close. It either completes or times out.
   }
 }

@@ -29,20 +29,23 @@ import org.apache.kafka.common.requests.RequestHeader;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks other nodes by the Kafka protocol, at the listener that they are registered with. A node
- * that is asked serves the request itself or refuses it, and asks nobody else: there are no loops.
+ * Sends Kafka protocol requests to the registered listeners of other nodes. The receiving node
+ * serves or rejects a request without forwarding it, so there are no loops.
  *
- * <p>A request has a connection for itself until it is answered, so that a long one holds nobody
- * up; to each node there are at most {@value #CONNECTIONS_MAX}, and whoever needs one more waits
- * for it within its time. Waiting costs a virtual thread. Connections to a node that is fenced, or
- * begins a new life, end at once.
+ * <p>Each request has a connection to itself until the response arrives, so that a slow request
+ * does not delay others. There are at most {@value #CONNECTIONS_MAX} connections to each node, and
+ * further requests wait for one within their timeout. Each waiting request occupies a virtual
+ * thread. Connections are closed immediately when their node is fenced or restarts.
  */
 public final class PeerCalls implements MetadataService.MetadataListener, AutoCloseable {
 
   private static final int CONNECTIONS_MAX = 128;
   private static final int CONNECT_TIMEOUT_MS = 5_000;
 
-  /** A connection that was not used for so long may have been closed by its node. */
+  /**
+   * A connection that has been idle for this long is not reused, because the node may have closed
+   * it.
+   */
   private static final long IDLE_NANOS_MAX = TimeUnit.SECONDS.toNanos(60);
 
   private final MetadataService metadata;
@@ -53,7 +56,9 @@ public final class PeerCalls implements MetadataService.MetadataListener, AutoCl
       Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("milena-peer-call-", 0).factory());
 
   /**
-   * @param client connects to them
+   * Creates a client that follows the metadata.
+   *
+   * @param client opens the connections to other nodes
    */
   public PeerCalls(MetadataService metadata, PrivateClient client) {
     this.metadata = metadata;
@@ -62,14 +67,14 @@ public final class PeerCalls implements MetadataService.MetadataListener, AutoCl
   }
 
   /**
-   * Asks a node.
+   * Sends a request to a node.
    *
-   * @param caller a client of this node for whom it asks, whose rights count there, too; null for
-   *     this node itself
-   * @param timeout for all of it
-   * @return the answer, on a thread of this class; fails with a {@link NetworkException} when the
-   *     node is not there, or goes before it has answered (what became of the request is then not
-   *     known), and with a {@link TimeoutException}
+   * @param caller the client on whose behalf the request is sent and whose permissions the other
+   *     node applies, or null for this node itself
+   * @param timeout the timeout for the entire call
+   * @return the response, completed on a thread of this class. It fails with a {@link
+   *     TimeoutException}, or with a {@link NetworkException} if the node is unavailable or
+   *     disconnects before responding, in which case the request's outcome is unknown.
    */
   public <T extends ApiMessage> CompletionStage<T> call(
       @Nullable Caller caller,
@@ -93,11 +98,11 @@ public final class PeerCalls implements MetadataService.MetadataListener, AutoCl
                         System.nanoTime() + timeout.toNanos())));
       } catch (SocketTimeoutException late) {
         result.completeExceptionally(
-            new TimeoutException("node " + nodeId + " did not answer within " + timeout));
+            new TimeoutException("node " + nodeId + " did not respond within " + timeout));
       } catch (IOException failure) {
         result.completeExceptionally(
             new NetworkException(
-                "node " + nodeId + " cannot be asked: " + failure.getMessage(), failure));
+                "node " + nodeId + " is unreachable: " + failure.getMessage(), failure));
       } catch (InterruptedException interrupted) {
         Thread.currentThread().interrupt();
         result.completeExceptionally(new NetworkException("interrupted", interrupted));
@@ -111,7 +116,7 @@ public final class PeerCalls implements MetadataService.MetadataListener, AutoCl
   private Peer peer(int nodeId) throws IOException {
     NodeImage node = metadata.image().nodes().get(nodeId);
     if (node == null || node.fenced()) {
-      throw new IOException("it is not there at the moment");
+      throw new IOException("it is fenced or not registered");
     }
     Peer peer =
         peers.compute(
@@ -120,7 +125,8 @@ public final class PeerCalls implements MetadataService.MetadataListener, AutoCl
                 present != null && present.nodeEpoch == node.nodeEpoch()
                     ? present
                     : replaced(present, node));
-    // It may have gone in between, when nobody looked for it any more.
+    // The node may have been fenced before the peer was in the map, where the image listener finds
+    // it.
     onImage(peer, metadata.image());
     return peer;
   }
@@ -145,14 +151,14 @@ public final class PeerCalls implements MetadataService.MetadataListener, AutoCl
     }
   }
 
-  /** Ends all connections; who waits for an answer is told so. */
+  /** Closes all connections, which fails the requests in flight. */
   @Override
   public void close() {
     peers.values().forEach(Peer::end);
     peers.clear();
   }
 
-  /** One life of another node. */
+  /** The connection pool for one incarnation of another node. */
   private static final class Peer {
 
     final int nodeId;
@@ -215,7 +221,7 @@ public final class PeerCalls implements MetadataService.MetadataListener, AutoCl
       if (ended) {
         open.remove(fresh);
         fresh.close();
-        throw new IOException("it has gone");
+        throw new IOException("it was fenced or restarted");
       }
       return fresh;
     }

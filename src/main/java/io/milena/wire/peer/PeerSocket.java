@@ -15,21 +15,24 @@ import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.requests.RequestUtils;
 import org.apache.kafka.common.requests.ResponseHeader;
 
-/** A connection to a node's Kafka listener, for one request at a time. Blocks its caller. */
+/** A blocking connection to a node's Kafka listener that carries one request at a time. */
 final class PeerSocket implements AutoCloseable {
 
   private static final int ANSWER_BYTES_MAX = 128 * 1024 * 1024;
 
   private final Socket socket;
 
-  /** When it was last used, in {@link System#nanoTime()}. */
+  /** The {@link System#nanoTime()} of the last use. */
   volatile long usedNanos;
 
-  /** What was last said of whom it speaks for. */
+  /** The last frame sent that identifies the principal on whose behalf requests are made. */
   private byte[] speaker;
 
   /**
-   * @param speaker what it has begun with, see {@link io.milena.wire.PrivateClient#speakingFor}
+   * Wraps a connected socket.
+   *
+   * @param speaker the connection's initial identity; see {@link
+   *     io.milena.wire.PrivateClient#speakingFor}
    */
   PeerSocket(Socket socket, byte[] speaker) {
     this.socket = socket;
@@ -37,11 +40,11 @@ final class PeerSocket implements AutoCloseable {
   }
 
   /**
-   * Asks, and waits for the answer.
+   * Sends a request and waits for the response.
    *
-   * @param asking says who does
-   * @throws IOException when the connection ends or the time is up: what became of the request is
-   *     not known, and the connection is of no more use
+   * @param asking the frame that identifies the caller
+   * @throws IOException if the connection closes or the deadline passes. The request's outcome is
+   *     then unknown, and the connection is unusable.
    */
   ApiMessage ask(byte[] asking, RequestHeader header, ApiMessage request, long deadlineNanos)
       throws IOException {
@@ -57,7 +60,7 @@ final class PeerSocket implements AutoCloseable {
     ResponseHeader got =
         ResponseHeader.parse(answer, header.apiKey().responseHeaderVersion(header.apiVersion()));
     if (got.correlationId() != header.correlationId()) {
-      throw new IOException("it answered another request than it was asked");
+      throw new IOException("the response has an unexpected correlation ID");
     }
     ApiMessage message = ApiMessageType.fromApiKey(header.apiKey().id).newResponse();
     message.read(new ByteBufferAccessor(answer), header.apiVersion());
@@ -69,26 +72,28 @@ final class PeerSocket implements AutoCloseable {
     readFully(size, deadlineNanos);
     int sizeBytes = ByteBuffer.wrap(size).getInt();
     if (sizeBytes < Integer.BYTES || sizeBytes > ANSWER_BYTES_MAX) {
-      throw new IOException("it answered with a frame of " + sizeBytes + " bytes");
+      throw new IOException("invalid response size of " + sizeBytes + " bytes");
     }
     byte[] body = new byte[sizeBytes];
     readFully(body, deadlineNanos);
     return ByteBuffer.wrap(body);
   }
 
-  /** The socket's own limit is for one read, not for all of them. */
+  /**
+   * Fills an array before a deadline. The socket timeout alone would apply to each read separately.
+   */
   private void readFully(byte[] target, long deadlineNanos) throws IOException {
     InputStream in = socket.getInputStream();
     int count = 0;
     while (count < target.length) {
       long leftMs = TimeUnit.NANOSECONDS.toMillis(deadlineNanos - System.nanoTime());
       if (leftMs <= 0) {
-        throw new SocketTimeoutException("it did not answer in time");
+        throw new SocketTimeoutException("the request timed out");
       }
       socket.setSoTimeout((int) Math.min(leftMs, Integer.MAX_VALUE));
       int read = in.read(target, count, target.length - count);
       if (read < 0) {
-        throw new EOFException("it closed the connection");
+        throw new EOFException("the node closed the connection");
       }
       count += read;
     }

@@ -1,4 +1,4 @@
-/** Calls of Kafka's APIs at other nodes, and questions to them that are gathered. */
+/** Calls to the Kafka APIs of this and other nodes, and batching of such calls. */
 @NullMarked
 package io.milena.wire.peer;
 

@@ -13,8 +13,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * BACKLOGS: tells another node, which coordinates groups, how far these are behind in the
- * partitions that this one leads.
+ * Handles BACKLOGS, which reports consumer group lag in the partitions that this node leads to the
+ * node that coordinates the groups.
  */
 public final class BacklogApi implements PrivateApi {
 
@@ -54,9 +54,9 @@ public final class BacklogApi implements PrivateApi {
     try {
       places = BacklogFrames.places(body);
     } catch (IOException wrong) {
-      throw new MalformedFrameException("no list of places: " + wrong);
+      throw new MalformedFrameException("malformed list of committed offsets: " + wrong);
     }
-    // Old batches may have to come from the disk: not on the network thread.
+    // Old batches may have to be read from disk, which must not block the network thread.
     return CompletableFuture.supplyAsync(
         () -> PrivateAnswer.of(BacklogFrames.answer(places, reader.read(places))),
         BacklogReader.THREADS);

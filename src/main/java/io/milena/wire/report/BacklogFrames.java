@@ -16,11 +16,11 @@ import java.util.Map;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * BACKLOGS, version 0, as bytes:
+ * The wire format of BACKLOGS, version 0:
  *
  * <pre>
  * request   int32 count | count times: topic (int16 length, UTF-8) | int32 partition | int64 offset
- * answer    as many times, in the same order: int64 records, -1 where unknown | int64 oldest
+ * response  count times, in the same order: int64 lag (-1 if unknown) | int64 oldest timestamp
  * </pre>
  */
 final class BacklogFrames {
@@ -45,9 +45,9 @@ final class BacklogFrames {
   }
 
   /**
-   * Reads {@link #request}'s bytes.
+   * Decodes the output of {@link #request}.
    *
-   * @throws IOException where they are something else
+   * @throws IOException if the bytes are malformed
    */
   static List<Place> places(ByteBuffer request) throws IOException {
     try (DataInputStream in = input(request)) {
@@ -69,10 +69,10 @@ final class BacklogFrames {
   }
 
   /**
-   * Reads {@link #answer}'s bytes.
+   * Decodes the output of {@link #answer}.
    *
-   * @param places that were asked for
-   * @throws IOException where they are something else
+   * @param places the committed offsets that were in the request
+   * @throws IOException if the bytes are malformed
    */
   static Map<Place, Backlog> backlogs(List<Place> places, ByteBuffer answer) throws IOException {
     try (DataInputStream in = input(answer)) {

@@ -27,8 +27,8 @@ import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Makes this node's {@link NodeReport} from what actors have published, and serves it as
- * NODE_REPORT. While nobody asks, all it does is {@link #sample}. Any thread.
+ * Builds this node's {@link NodeReport} from the state that actors have published, and serves it as
+ * NODE_REPORT. Between requests, its only work is {@link #sample}. This class is thread-safe.
  */
 public final class NodeReporter implements PrivateApi {
 
@@ -66,9 +66,10 @@ public final class NodeReporter implements PrivateApi {
   }
 
   /**
-   * Adds to the history. To be called every {@link Sample#STEP_MS}, by one thread at a time.
+   * Adds a sample to the history. Must be called every {@link Sample#STEP_MS}, by one thread at a
+   * time.
    *
-   * @param connectionsOpen at the Kafka listeners
+   * @param connectionsOpen the number of open connections on the Kafka listeners
    */
   public void sample(long connectionsOpen) {
     connections = connectionsOpen;
@@ -85,7 +86,10 @@ public final class NodeReporter implements PrivateApi {
     return lookup.traffic().sample(cpu.toMillis(), logBytes);
   }
 
-  /** Asks the file system for free space: not for a network thread. */
+  /**
+   * Builds the report. It queries the file system for free space, so it must not run on a network
+   * thread.
+   */
   NodeReport report() {
     List<NodeReport.Partition> led = new ArrayList<>();
     long logBytes = 0;
@@ -137,17 +141,17 @@ public final class NodeReporter implements PrivateApi {
     return groups.statuses();
   }
 
-  /** When nodes and replica sets became what they are. */
+  /** Returns the times at which nodes and replica sets last changed state. */
   public ChangeTimes changeTimes() {
     return times;
   }
 
-  /** Whether this node has had no word of the metadata group for long. */
+  /** Returns whether this node has been out of contact with the metadata quorum for a long time. */
   public boolean isCutOff() {
     return lookup.isCutOff();
   }
 
-  /** What asks all nodes, this one among them; the caller's to close. */
+  /** Creates a client that queries all nodes, including this one. The caller must close it. */
   public ReportClient client(PrivateClient nodes) {
     return new ReportClient(nodeId, metadata, nodes, this::report, new BacklogReader(replicas));
   }

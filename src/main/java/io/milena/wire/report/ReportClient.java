@@ -32,9 +32,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks all nodes that serve at once, and waits for them. It keeps its connections, as a TLS
- * handshake costs more than most answers. Who does not answer within {@value #TIMEOUT_MS} ms is
- * left out. For one thread at a time.
+ * Queries all unfenced nodes in parallel and waits for their responses. Connections are reused,
+ * because a TLS handshake costs more than most responses. A node that does not respond within
+ * {@value #TIMEOUT_MS} ms is omitted. This class is not thread-safe.
  */
 public final class ReportClient implements AutoCloseable {
 
@@ -42,7 +42,9 @@ public final class ReportClient implements AutoCloseable {
 
   private static final int TIMEOUT_MS = 2_000;
 
-  /** Of one request: some thousand batches are looked at for it. */
+  /**
+   * The maximum number of offsets in one request, each of which requires reading a batch header.
+   */
   private static final int PLACES_MAX = 5_000;
 
   private interface Question<A> {
@@ -56,7 +58,10 @@ public final class ReportClient implements AutoCloseable {
   private final BacklogReader ownBacklogs;
   private final Map<Integer, Socket> connections = new ConcurrentHashMap<>();
 
-  /** Not asked for backlogs again before they have reported: each try may take the whole time. */
+  /**
+   * Nodes that failed to respond. They are skipped until the next round of reports, because each
+   * attempt could take the full timeout.
+   */
   private final Set<Integer> silent = ConcurrentHashMap.newKeySet();
 
   ReportClient(
@@ -72,7 +77,7 @@ public final class ReportClient implements AutoCloseable {
     this.ownBacklogs = ownBacklogs;
   }
 
-  /** By node id. */
+  /** Returns the report of each node, by node ID. */
   public Map<Integer, NodeReport> reports() {
     silent.clear();
     Map<Integer, NodeReport> reports = new HashMap<>();
@@ -91,7 +96,10 @@ public final class ReportClient implements AutoCloseable {
     return reports;
   }
 
-  /** As the leaders tell them; nothing of partitions that have none. */
+  /**
+   * Returns the lag that the leaders report for committed offsets. Leaderless partitions are
+   * omitted.
+   */
   public Map<Place, Backlog> backlogs(Collection<Place> places) {
     MetadataImage image = metadata.image();
     Map<Integer, List<Place>> byLeader =
@@ -144,7 +152,7 @@ public final class ReportClient implements AutoCloseable {
             try {
               answers.put(id, question.ask(id, connection(node)));
             } catch (IOException failure) {
-              LOG.debug("node {} does not report: {}", id, failure.toString());
+              LOG.debug("Failed to get a report from node {}: {}", id, failure.toString());
               silent.add(id);
               disconnect(id);
             }

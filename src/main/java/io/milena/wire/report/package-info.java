@@ -1,7 +1,4 @@
-/**
- * What nodes tell each other for people who watch the cluster: their figures, and how far groups
- * are behind.
- */
+/** Inter-node APIs for monitoring the cluster: node statistics and consumer group lag. */
 @NullMarked
 package io.milena.wire.report;
 

@@ -35,8 +35,8 @@ import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 
 /**
- * Asks whoever leads a partition, this node or another, with a node's rights. It has one thread, on
- * which all answers come, and connections of its own.
+ * Sends requests to the local or remote leader of a partition, with a node's permissions. It has
+ * its own connections and a single thread on which all responses complete.
  */
 final class Leaders implements AutoCloseable {
 
@@ -89,7 +89,10 @@ final class Leaders implements AutoCloseable {
         .filter(leader -> !leader.fenced());
   }
 
-  /** Asks in the newest version that is served here; fails at once where nobody leads. */
+  /**
+   * Sends a request in the latest version that this node supports. Fails immediately if the
+   * partition has no leader.
+   */
   <T extends ApiMessage> CompletionStage<T> ask(
       TopicPartition partition, ApiMessage request, Class<T> answer) {
     ApiKeys api = ApiKeys.forId(request.apiKey());
@@ -114,7 +117,7 @@ final class Leaders implements AutoCloseable {
             .whenCompleteAsync((_, _) -> {}, thread);
   }
 
-  /** Has records appended to {@code _schemas} if it ends at an offset, and waits for that. */
+  /** Appends records to {@code _schemas} if its log end offset is the expected one. Blocks. */
   SchemaAppendApi.Outcome append(long expectedEnd, MemoryRecords records) throws IOException {
     NodeImage leader =
         of(SchemaLog.PARTITION).orElseThrow(() -> new IOException("it has no leader"));
@@ -131,7 +134,7 @@ final class Leaders implements AutoCloseable {
             2 * SchemaAppendApi.TIMEOUT_MS));
   }
 
-  /** Runs a task on the thread of the answers. */
+  /** Schedules a task on the response thread. */
   ConnectionContext.TimerTask after(long delayMs, Runnable task) {
     Future<?> timer = thread.schedule(task, delayMs, TimeUnit.MILLISECONDS);
     return () -> timer.cancel(false);
@@ -139,7 +142,8 @@ final class Leaders implements AutoCloseable {
 
   @Override
   public void close() {
-    // No interrupt: that would close the file of a segment that is being read.
+    // Do not interrupt the thread, because that would close the channel of a segment that it is
+    // reading.
     thread.shutdown();
     peers.close();
   }

@@ -23,13 +23,16 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Validates the batches of topics that ask for it, each partition's one after the other. It has
- * threads of its own, so that neither other topics wait for it, nor it for requests to the
- * registry. What waits here is bounded by the memory that requests may hold.
+ * Validates the batches of topics that enable schema validation, in order for each partition. It
+ * has its own threads, so that it neither delays other topics nor waits behind registry requests.
+ * Its queue is bounded by the request memory limit.
  */
 final class ProduceValidation implements BatchInspector {
 
-  /** How long a batch waits for its turn and for the registry; then its producer sends it again. */
+  /**
+   * The maximum time that a batch waits in the queue and for the registry. After that, the producer
+   * receives a retriable error.
+   */
   private static final long WAIT_NANOS_MAX = TimeUnit.SECONDS.toNanos(5);
 
   private static final long WORK_NANOS_MAX = TimeUnit.SECONDS.toNanos(10);
@@ -43,7 +46,10 @@ final class ProduceValidation implements BatchInspector {
           Math.max(2, Runtime.getRuntime().availableProcessors() / 2),
           Integer.MAX_VALUE);
 
-  /** Of each partition that has batches here, when the last of them has been passed on. */
+  /**
+   * For each partition with pending batches, a future that completes when the last one has been
+   * passed on.
+   */
   private final Map<TopicPartition, CompletableFuture<Void>> last = new ConcurrentHashMap<>();
 
   ProduceValidation(MetadataService metadata, Supplier<SchemaStore> store, Clock clock) {
@@ -52,7 +58,10 @@ final class ProduceValidation implements BatchInspector {
     this.clock = clock;
   }
 
-  /** Also just after validation was switched off: no batch overtakes those that are still here. */
+  /**
+   * Also returns true while batches are pending after validation was disabled, so that no batch
+   * overtakes them.
+   */
   @Override
   public boolean wants(TopicPartition partition) {
     return !asked(partition).isEmpty() || last.containsKey(partition);
@@ -84,7 +93,10 @@ final class ProduceValidation implements BatchInspector {
   }
 
   /**
-   * @param isCurrent whether all is known that was registered before the batch came
+   * Validates a batch and returns its rejection, if any.
+   *
+   * @param isCurrent whether the registry includes every schema that was registered before the
+   *     batch arrived
    */
   private CompletableFuture<Optional<Rejected>> refusal(
       TopicPartition partition, MemoryRecords records, long deadlineNanos, boolean isCurrent) {
@@ -106,17 +118,21 @@ final class ProduceValidation implements BatchInspector {
         return CompletableFuture.completedFuture(Optional.ofNullable(refusal));
       }
     }
-    // The producer may have registered it at another node a moment ago.
+    // The producer may have just registered the schema on another node.
     return schemas
         .current()
         .orTimeout(deadlineNanos - beginNanos, TimeUnit.NANOSECONDS)
         .thenComposeAsync(_ -> refusal(partition, records, deadlineNanos, true), threads);
   }
 
-  /** All clients send a batch again for NOT_ENOUGH_REPLICAS, and look for no other leader. */
+  /**
+   * Returns NOT_ENOUGH_REPLICAS, which makes every client retry the batch without looking for
+   * another leader.
+   */
   private static Rejected sendAgain() {
     return new Rejected(
         Errors.NOT_ENOUGH_REPLICAS,
-        "the records cannot be validated now: _schemas cannot be read, or too many wait");
+        "the records cannot be validated now: _schemas is unavailable, or too many batches are"
+            + " queued");
   }
 }

@@ -25,8 +25,9 @@ import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * SCHEMA: what {@code bin/milena produce} and {@code consume} need of the registry, at the listener
- * and by the login that they use anyway. A {@link Question} and its {@link Answer} are JSON.
+ * Handles SCHEMA, which gives {@code bin/milena produce} and {@code consume} access to the registry
+ * through the listener and credentials that they already use. The {@link Question} and {@link
+ * Answer} are encoded as JSON.
  */
 public final class SchemaApi implements PrivateApi {
 
@@ -35,14 +36,17 @@ public final class SchemaApi implements PrivateApi {
 
   private final Supplier<SchemaStore> store;
 
-  /** For the schema of a GUID, or else the one that is chosen for a topic. */
+  /**
+   * A request for the schema with a GUID or, if the GUID is null, for the schema selected for a
+   * topic.
+   */
   public record Question(String topic, SchemaChoice choice, @Nullable UUID guid) {}
 
   /**
-   * A schema with all that it refers to.
+   * A schema with all the schemas that it references.
    *
-   * @param version of the subject; -1 where it was asked for by its GUID
-   * @param refusal why there is none; null if there is one
+   * @param version the subject version, or -1 if the schema was requested by GUID
+   * @param refusal the error message, or null on success
    */
   public record Answer(
       int id,
@@ -52,7 +56,7 @@ public final class SchemaApi implements PrivateApi {
       List<Referred> referred,
       @Nullable String refusal) {}
 
-  /** Made at the first question, not when a node starts. */
+  /** Holds the mapper, so that it is created on first use rather than at startup. */
   private static final class Json {
     static final JsonMapper MAPPER =
         JsonMapper.builder()
@@ -68,7 +72,7 @@ public final class SchemaApi implements PrivateApi {
     this.store = store;
   }
 
-  /** Asks a node, as {@link PrivateClient#ask} does. */
+  /** Sends a request to a node using {@link PrivateClient#ask}. */
   public static Answer ask(
       PrivateClient client, InetSocketAddress node, Question question, int timeoutMs)
       throws IOException {
@@ -106,7 +110,8 @@ public final class SchemaApi implements PrivateApi {
   public CompletionStage<? extends PrivateAnswer> handle(
       ConnectionContext context, short version, ByteBuffer body) throws MalformedFrameException {
     if (body.remaining() > QUESTION_BYTES_MAX) {
-      throw new MalformedFrameException("a schema has at most " + QUESTION_BYTES_MAX + " bytes");
+      throw new MalformedFrameException(
+          "the SCHEMA request exceeds the limit of " + QUESTION_BYTES_MAX + " bytes");
     }
     byte[] question = Utils.toArray(body);
     return CompletableFuture.completedFuture((Caller) context)

@@ -18,17 +18,19 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 
 /**
- * SCHEMA_APPEND: appends records to the log of the schema registry, provided that it ends where the
- * asking node has read to. So whatever that node decided by is all there is.
+ * Handles SCHEMA_APPEND, a conditional append to the schema registry's log. It succeeds only if the
+ * log end offset is the offset that the requesting node has read up to, which guarantees that the
+ * node based its change on the entire log.
  *
  * <pre>
- * request   int64 log end offset that is expected | record batch
- * answer    int16 error | int64 log end offset
+ * request   int64 expected log end offset | record batch
+ * response  int16 error | int64 log end offset
  * </pre>
  *
- * <p>The error is OFFSET_OUT_OF_RANGE where the log ends elsewhere: read up to there, and decide
- * anew. After NONE every in-sync replica has flushed the records. Otherwise a power failure could
- * cause a schema ID to be assigned again while durable records still refer to it.
+ * <p>If the log end offset differs, the error is OFFSET_OUT_OF_RANGE, and the node must catch up
+ * and compute the change again. NONE means that every in-sync replica has flushed the records.
+ * Without the flush, a power failure could cause a schema ID to be assigned again while durable
+ * records still refer to it.
  */
 final class SchemaAppendApi implements PrivateApi {
 
@@ -39,10 +41,10 @@ final class SchemaAppendApi implements PrivateApi {
 
   private final ReplicaDirectory replicas;
 
-  /** The last append: the next one begins when it is done. */
+  /** The most recent append. The next one starts when it completes. */
   private CompletableFuture<?> last = CompletableFuture.completedFuture(null);
 
-  /** What became of a request. */
+  /** The result of a request. */
   record Outcome(Errors error, long endOffset) {
     static final int BYTES = Short.BYTES + Long.BYTES;
 
@@ -59,7 +61,7 @@ final class SchemaAppendApi implements PrivateApi {
     this.replicas = replicas;
   }
 
-  /** The body of a request. */
+  /** Encodes the body of a request. */
   static ByteBuffer request(long expectedEnd, MemoryRecords records) {
     return ByteBuffer.allocate(Long.BYTES + records.sizeInBytes())
         .putLong(expectedEnd)
@@ -91,7 +93,7 @@ final class SchemaAppendApi implements PrivateApi {
   public CompletionStage<? extends PrivateAnswer> handle(
       ConnectionContext context, short version, ByteBuffer body) throws MalformedFrameException {
     if (body.remaining() <= Long.BYTES) {
-      throw new MalformedFrameException("no records for the schema registry");
+      throw new MalformedFrameException("the SCHEMA_APPEND request contains no records");
     }
     long expectedEnd = body.getLong();
     ByteBuffer batch = ByteBuffer.allocate(body.remaining()).put(body).flip();
@@ -126,7 +128,7 @@ final class SchemaAppendApi implements PrivateApi {
         .thenApply(outcome ->
             switch (outcome) {
               case AppendOutcome.Appended done ->
-                  // A producer of the topic's own may have come in between.
+                  // An ordinary producer may have written to the topic in between.
                   new Outcome(
                       done.baseOffset() == expectedEnd ? Errors.NONE : Errors.OFFSET_OUT_OF_RANGE,
                       done.lastOffset() + 1);

@@ -17,13 +17,13 @@ import org.apache.kafka.common.acl.AclOperation;
 import org.jspecify.annotations.Nullable;
 
 /**
- * By which schema somebody wants keys or values to be written: one that is sent along, and
- * registered; one by its id; or a version of the subject.
+ * Selects the schema for serializing keys or values: an inline schema, which is registered; a
+ * schema ID; or a version of the subject.
  *
- * @param subject null to go by the strategy
- * @param id -1 for none
- * @param version -1 for the latest
- * @param message of a Protobuf file; null for its first
+ * @param subject the subject, or null to derive it from the strategy
+ * @param id the schema ID, or -1 for none
+ * @param version the subject version, or -1 for the latest
+ * @param message the message type in a Protobuf file, or null for the first one
  */
 public record SchemaChoice(
     boolean isKey,
@@ -35,9 +35,9 @@ public record SchemaChoice(
     @Nullable String message) {
 
   /**
-   * The version that is meant, by the caller's rights.
+   * Resolves the choice to a schema version, subject to the caller's permissions.
    *
-   * @return fails with a {@link RegistryException} where there is none
+   * @return a stage that fails with a {@link RegistryException} if there is no such version
    */
   public CompletionStage<SchemaVersion> resolve(SchemaStore store, Caller caller, String topic) {
     SchemaContent sent = content;
@@ -64,13 +64,16 @@ public record SchemaChoice(
                       RegistryException.INVALID_SUBJECT,
                       "with "
                           + strategy
-                          + " the subject depends on the schema: send that, or its id");
+                          + " the subject depends on the schema: specify the schema or its ID");
                 }));
     new SubjectRights(caller, registry).require(AclOperation.DESCRIBE, named, null);
     return registry.version(named, Integer.toString(version), false);
   }
 
-  /** Unless the subject is named, any will do: to insist on it is for the topic. */
+  /**
+   * Resolves a schema ID. Unless a subject was specified, any subject is accepted; enforcing one is
+   * left to the topic's validation.
+   */
   private SchemaVersion byId(SchemaStore store, Registry registry, Caller caller, String topic) {
     String context = subject == null ? Subjects.DEFAULT_CONTEXT : Subjects.context(subject);
     Registry.Known known =

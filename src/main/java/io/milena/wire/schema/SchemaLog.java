@@ -38,8 +38,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What the topic {@code _schemas} says, kept in memory: one request waits at its leader for what
- * comes next. Any thread may ask; that of {@link Leaders} alone writes.
+ * An in-memory copy of the {@code _schemas} topic, kept current by one long-polling fetch from its
+ * leader. It can be read from any thread, and is updated only on the thread of {@link Leaders}.
  */
 final class SchemaLog implements MetadataService.MetadataListener {
 
@@ -56,16 +56,16 @@ final class SchemaLog implements MetadataService.MetadataListener {
   private final Leaders leaders;
   private final MetadataService metadata;
 
-  /** Who waits for an offset to be taken in. */
+  /** Futures that complete when the log has been applied up to their offset. */
   private final ConcurrentSkipListMap<Long, CompletableFuture<Void>> awaited =
       new ConcurrentSkipListMap<>();
 
   private volatile State state = new State(Uuid.ZERO_UUID, 0, Registry.EMPTY);
 
-  /** Complete once all that was there has been read. */
+  /** Completes when the initial load has reached the end of the log. */
   private final CompletableFuture<Void> loaded = new CompletableFuture<>();
 
-  /** For all who want to know where the log ends since that was last asked; null for nobody. */
+  /** Shared by all callers that wait for the next end offset query, or null if there are none. */
   private @Nullable CompletableFuture<Long> nextEnd;
 
   private boolean isAskingForEnd;
@@ -73,19 +73,22 @@ final class SchemaLog implements MetadataService.MetadataListener {
   private Source source = Source.NONE;
 
   /**
-   * What is known.
+   * A snapshot of the applied log.
    *
-   * @param topicId of the topic that was read; zero while there is none
-   * @param position offset up to which it was read, exclusive
+   * @param topicId the ID of the topic that was read, or zero while it does not exist
+   * @param position the offset up to which it was read, exclusive
    */
   record State(Uuid topicId, long position, Registry registry) {}
 
-  /** Whom to read from; another one is asked at once, whatever the last one still waits for. */
+  /**
+   * The leader to fetch from. When it changes, fetching restarts without waiting for the pending
+   * fetch.
+   */
   private record Source(Uuid topicId, int leader, int leaderEpoch) {
     static final Source NONE = new Source(Uuid.ZERO_UUID, ReplicaSetImage.NO_LEADER, -1);
   }
 
-  /** Begins to read. */
+  /** Starts reading the log. */
   SchemaLog(Leaders leaders, MetadataService metadata) {
     this.leaders = leaders;
     this.metadata = metadata;
@@ -101,7 +104,7 @@ final class SchemaLog implements MetadataService.MetadataListener {
     return loaded.isDone();
   }
 
-  /** Completes once the log has been read; fails when that takes too long. */
+  /** Returns a future that completes after the initial load, or fails on a timeout. */
   CompletableFuture<Void> loaded() {
     return loaded.isDone() ? loaded : patiently(loaded);
   }
@@ -112,11 +115,14 @@ final class SchemaLog implements MetadataService.MetadataListener {
         .orTimeout(PATIENCE_MS, TimeUnit.MILLISECONDS)
         .exceptionally(_ -> {
           throw new LeaderNotAvailableException(
-              PARTITION + " cannot be read now: see bin/milena cluster, and send it again");
+              PARTITION + " is unavailable: check the cluster with bin/milena cluster, then retry");
         });
   }
 
-  /** Completes once everything below an offset has been taken in; fails when late. */
+  /**
+   * Returns a future that completes once all records below an offset are applied, or fails on a
+   * timeout.
+   */
   CompletableFuture<Void> reaches(long offset) {
     CompletableFuture<Void> reached =
         awaited.computeIfAbsent(offset, _ -> new CompletableFuture<>());
@@ -134,7 +140,7 @@ final class SchemaLog implements MetadataService.MetadataListener {
     }
   }
 
-  /** Reads what was there when this was called: another node may have changed something. */
+  /** Reads up to the log's current end, to pick up changes made through other nodes. */
   CompletableFuture<Void> catchUp() {
     if (metadata.image().topic(PARTITION.topic()) == null) {
       return CompletableFuture.completedFuture(null);
@@ -142,7 +148,9 @@ final class SchemaLog implements MetadataService.MetadataListener {
     return patiently(end().thenCompose(this::reaches));
   }
 
-  /** One question is under way at a time, however many ask for what is not there. */
+  /**
+   * Queries the end offset. At most one query is in flight, regardless of the number of callers.
+   */
   private synchronized CompletableFuture<Long> end() {
     CompletableFuture<Long> end = nextEnd == null ? new CompletableFuture<>() : nextEnd;
     nextEnd = end;
@@ -192,7 +200,7 @@ final class SchemaLog implements MetadataService.MetadataListener {
   @Override
   public void onImage(MetadataDelta delta, MetadataImage image) {
     if (!delta.topics().isEmpty() || !delta.replicaSets().isEmpty()) {
-      // Not here: who publishes images must not wait for records that are being read.
+      // Switch threads, so that the image publisher does not wait for records to be read.
       leaders.after(0, this::follow);
     }
   }
@@ -246,7 +254,7 @@ final class SchemaLog implements MetadataService.MetadataListener {
           if (failure == null) {
             poll(from);
           } else {
-            LOG.debug("{} cannot be read from node {}", PARTITION, from.leader(), failure);
+            LOG.debug("Failed to fetch {} from node {}", PARTITION, from.leader(), failure);
             leaders.after(PAUSE_MS, () -> poll(from));
           }
         });
@@ -259,14 +267,14 @@ final class SchemaLog implements MetadataService.MetadataListener {
     Errors.forCode(answer.errorCode()).maybeThrow();
     PartitionData data = answer.responses().getFirst().partitions().getFirst();
     if (data.errorCode() == Errors.OFFSET_OUT_OF_RANGE.code()) {
-      // Somebody has deleted records, or the log lost its end: what is left counts.
+      // Records were deleted or the log was truncated, so reload what remains.
       state = new State(from.topicId(), Math.max(0, data.logStartOffset()), Registry.EMPTY);
       return;
     }
     Errors.forCode(data.errorCode()).maybeThrow();
     MemoryRecords records = RegionReader.inMemory(data.records());
     Registry registry = state.registry();
-    // Compaction may have left nothing up to the end.
+    // Compaction may have removed all records up to the end.
     long next = records.sizeInBytes() == 0 ? Math.max(position, data.lastStableOffset()) : position;
     List<AbortedTransaction> aborted =
         new ArrayList<>(Objects.requireNonNullElse(data.abortedTransactions(), List.of()));
@@ -284,7 +292,9 @@ final class SchemaLog implements MetadataService.MetadataListener {
   }
 
   /**
-   * @param aborted transactions whose marker has not been read yet
+   * Returns whether a batch contains data that is not aborted.
+   *
+   * @param aborted the aborted transactions whose markers have not been read yet
    */
   private static boolean counts(RecordBatch batch, List<AbortedTransaction> aborted) {
     Predicate<AbortedTransaction> isItsOwn =
@@ -307,7 +317,7 @@ final class SchemaLog implements MetadataService.MetadataListener {
           record.timestamp());
     } catch (RuntimeException unreadable) {
       LOG.warn(
-          "{} has a record at {} that is none of a schema registry; it is left out: {}",
+          "Skipping invalid schema registry record in {} at offset {}: {}",
           PARTITION,
           record.offset(),
           unreadable.toString());

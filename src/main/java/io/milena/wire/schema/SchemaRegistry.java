@@ -12,8 +12,8 @@ import org.apache.kafka.common.errors.LeaderNotAvailableException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The registry as a node holds it: nothing is read, and no thread runs, before somebody needs a
- * schema. Any thread.
+ * The node's schema registry. It starts lazily, so it reads nothing and runs no threads until a
+ * schema is needed. This class is thread-safe.
  */
 public final class SchemaRegistry implements AutoCloseable {
 
@@ -28,7 +28,9 @@ public final class SchemaRegistry implements AutoCloseable {
   private volatile @Nullable SchemaStore store;
 
   /**
-   * @param nodes asks the others
+   * Creates the registry.
+   *
+   * @param nodes the client for requests to other nodes
    */
   public SchemaRegistry(
       int nodeId,
@@ -44,24 +46,25 @@ public final class SchemaRegistry implements AutoCloseable {
   }
 
   /**
-   * Says by which handlers this node is read, before it serves. One of them needs {@link
+   * Sets the handlers through which local partitions are read. Must be called before the node
+   * serves requests. They cannot be passed to the constructor, because one of them needs {@link
    * #validation}.
    */
   public synchronized void readBy(List<ApiHandler> handlers) {
     apis = handlers;
   }
 
-  /** Checks records where their topic asks for it. */
+  /** Returns the validator for topics that enable schema validation. */
   public BatchInspector validation() {
     return new ProduceValidation(metadata, this::store, clock);
   }
 
-  /** What other nodes and commands ask of it. */
+  /** Returns the registry's APIs for other nodes and the CLI. */
   public List<PrivateApi> apis() {
     return List.of(appends, new SchemaApi(this::store));
   }
 
-  /** Its schemas. */
+  /** Returns the schema store, opening it on first use. */
   public SchemaStore store() {
     SchemaStore present = store;
     return present == null ? open() : present;
@@ -71,7 +74,7 @@ public final class SchemaRegistry implements AutoCloseable {
     SchemaStore opened = store;
     if (opened == null) {
       if (isClosed) {
-        throw new LeaderNotAvailableException("this node stops: ask another");
+        throw new LeaderNotAvailableException("this node is shutting down: use another node");
       }
       opened =
           new SchemaStore(metadata, new Leaders(nodeId, metadata, nodes, apis, appends), clock);

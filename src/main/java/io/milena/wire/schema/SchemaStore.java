@@ -47,12 +47,12 @@ import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The registry as those see it who use it: questions are answered from memory, changes go to the
+ * Provides access to the registry. Queries are served from memory, and changes are written to the
  * log.
  */
 public final class SchemaStore {
 
-  /** Requests that wait for a thread, for questions and for changes. */
+  /** The queue capacity of both the query executor and the change executor. */
   private static final int WAITING_MAX = 500;
 
   private static final int THREADS = 4;
@@ -62,13 +62,13 @@ public final class SchemaStore {
   private static final Duration PAUSE = Duration.ofMillis(100);
   private static final int REPLICAS = 3;
 
-  /** What schemas may have of the heap. */
+  /** Schemas may use at most one part in this many of the heap. */
   private static final int HEAP_PART = 8;
 
-  /** Settings are kept as trees, which take several times their text. */
+  /** The ratio of heap usage to text size for settings, which are stored as trees. */
   private static final int SETTINGS_WEIGHT = 4;
 
-  /** Confluent's registries elect their writer by this group. */
+  /** The group that Confluent Schema Registry instances use to elect their writer. */
   private static final String OTHERS_GROUP = "schema-registry";
 
   private final MetadataService metadata;
@@ -77,10 +77,10 @@ public final class SchemaStore {
   private final SchemaLog log;
   private final Codecs codecs;
 
-  /** Schemas can take seconds to be compared: not on threads that others wait for. */
+  /** Runs queries. Comparing schemas can take seconds, so it must not use shared threads. */
   private final Executor questions = threads("schemas", THREADS, WAITING_MAX);
 
-  /** Two changes that were decided at once would only be in each other's way. */
+  /** Runs changes one at a time, because concurrent changes would only conflict. */
   private final Executor changes = threads("schema-changes", 1, WAITING_MAX);
 
   SchemaStore(MetadataService metadata, Leaders leaders, Clock clock) {
@@ -91,22 +91,24 @@ public final class SchemaStore {
     this.codecs = new Codecs(clock);
   }
 
-  /** What has been read so far. */
+  /** Returns the registry state that has been read so far. */
   public Registry known() {
     return log.state().registry();
   }
 
-  /** Completes once all that is registered now is {@link #known}. */
+  /**
+   * Returns a future that completes once {@link #known} includes everything that is registered now.
+   */
   public CompletableFuture<Void> current() {
     return log.loaded().thenCompose(_ -> log.catchUp());
   }
 
-  /** Whether the log has been read for the first time. */
+  /** Returns whether the initial load is complete. */
   boolean isLoaded() {
     return log.isLoaded();
   }
 
-  /** What reads and writes the payloads of its schemas. */
+  /** Returns the codecs that serialize and deserialize payloads with these schemas. */
   public Codecs codecs() {
     return codecs;
   }
@@ -115,7 +117,7 @@ public final class SchemaStore {
     leaders.close();
   }
 
-  /** They end when there is nothing to do. */
+  /** Creates a bounded pool whose threads terminate when idle. */
   static Executor threads(String name, int count, int waitingMax) {
     ThreadPoolExecutor threads =
         new ThreadPoolExecutor(
@@ -129,7 +131,10 @@ public final class SchemaStore {
     return threads;
   }
 
-  /** Answers from memory. What is refused is looked at once more, in the log's newest state. */
+  /**
+   * Runs a query against the in-memory state. If it fails, it is retried once after catching up
+   * with the log.
+   */
   public <T> CompletionStage<T> read(Function<Registry, T> question) {
     CompletableFuture<Void> loaded = log.loaded();
     if (!loaded.isDone()) {
@@ -142,7 +147,7 @@ public final class SchemaStore {
     }
   }
 
-  /** The same for what takes a while, such as parsing schemas. */
+  /** Works like {@link #read}, but on a pool thread, for slow queries such as parsing schemas. */
   public <T> CompletionStage<T> work(Function<Registry, T> question) {
     return on(
         questions,
@@ -157,19 +162,20 @@ public final class SchemaStore {
         });
   }
 
-  /** Decides, by all that is in the log, and writes what was decided. */
+  /** Computes a change from the latest state of the log and writes it. */
   public <T> CompletionStage<T> change(Function<Registry, Decision<T>> decide) {
     return current().thenCompose(_ -> changeUnlessKnown(decide));
   }
 
-  /** The same for a change that adds settings. */
+  /** Works like {@link #change} for a change that adds settings, and enforces their heap limit. */
   public <T> CompletionStage<T> set(Function<Registry, Decision<T>> decide) {
     return change(
         registry -> withRoom(registry.settingsLength() * SETTINGS_WEIGHT, decide.apply(registry)));
   }
 
   /**
-   * What this node knows to be so takes no leader: producers register what is there at each start.
+   * Writes a change unless the local state already contains it. This avoids contacting the leader
+   * when producers register existing schemas at each start.
    */
   private <T> CompletionStage<T> changeUnlessKnown(Function<Registry, Decision<T>> decide) {
     return work(decide)
@@ -180,8 +186,8 @@ public final class SchemaStore {
   }
 
   /**
-   * Puts a schema into a subject, unless it has it, if the caller may write to that and see what it
-   * refers to.
+   * Registers a schema under a subject, unless it is already there. The caller must be allowed to
+   * write to the subject and to see the schema's references.
    */
   public CompletionStage<SchemaVersion> register(
       Caller caller, String subject, Registration.Sent sent) {
@@ -193,13 +199,15 @@ public final class SchemaStore {
     });
   }
 
-  /** Every node has all schemas in its heap. */
+  /**
+   * Rejects a change if the heap limit is exceeded, because every node holds all schemas in memory.
+   */
   private static <T> Decision<T> withRoom(long takenBytes, Decision<T> decision) {
     if (!decision.changes().isEmpty()
         && takenBytes > Runtime.getRuntime().maxMemory() / HEAP_PART) {
       throw new RegistryException(
           RegistryException.TOO_LARGE,
-          "there are %d MB of schemas or of their settings, all that this node's heap is to keep: delete some for good, or give it more heap"
+          "schemas or their settings use %d MB, which is the limit for this node's heap: permanently delete some, or increase the heap size"
               .formatted(takenBytes >> 20));
     }
     return decision;
@@ -218,20 +226,21 @@ public final class SchemaStore {
               return task.run();
             } catch (IOException failure) {
               throw new LeaderNotAvailableException(
-                  "%s cannot be written now: %s; send it again"
+                  "%s cannot be written now: %s; try again"
                       .formatted(SchemaLog.PARTITION, failure.getMessage()));
             }
           },
           threads);
     } catch (RejectedExecutionException _) {
       throw new RegistryException(
-          RegistryException.BUSY, "too many schemas are being looked at: send it again");
+          RegistryException.BUSY, "too many schema requests are queued: try again");
     }
   }
 
   private <T> T inTurn(Function<Registry, Decision<T>> decide) throws IOException {
     requireNoOtherWriter();
-    IOException failure = new IOException("other nodes are always quicker");
+    IOException failure =
+        new IOException("too many conflicts with concurrent writes from other nodes");
     Decision<T> perhapsWritten = null;
     for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
       SchemaLog.State state = log.state();
@@ -242,7 +251,7 @@ public final class SchemaStore {
         if (perhapsWritten == null || refusal.status() != 404) {
           throw refusal;
         }
-        return perhapsWritten.result(); // It is gone, by the attempt whose answer was lost.
+        return perhapsWritten.result(); // The attempt whose response was lost deleted it.
       }
       if (decision.changes().isEmpty()) {
         return decision.result();
@@ -261,13 +270,13 @@ public final class SchemaStore {
           return decision.result();
         }
       } else if (outcome.error().exception() instanceof RetriableException) {
-        // Another node takes over, or the topic has just been created.
+        // The leader is changing, or the topic has just been created.
         perhapsWritten = decision;
         LockSupport.parkNanos(PAUSE.toNanos());
       } else if (outcome.error() == Errors.MESSAGE_TOO_LARGE) {
         throw new RegistryException(
             RegistryException.TOO_LARGE,
-            "it is larger than max.message.bytes of the topic _schemas allows");
+            "the change exceeds max.message.bytes of the topic _schemas");
       } else {
         throw new IOException(outcome.error().message());
       }
@@ -288,7 +297,10 @@ public final class SchemaStore {
     return text == null ? null : text.getBytes(StandardCharsets.UTF_8);
   }
 
-  /** Confluent's registry believes that it alone writes, and would give out our ids again. */
+  /**
+   * Rejects changes while Confluent Schema Registry is running. It assumes that it is the only
+   * writer, and would reuse schema IDs.
+   */
   private void requireNoOtherWriter() {
     TopicImage groups = metadata.image().topic(Topic.GROUP_METADATA_TOPIC_NAME);
     if (groups == null) {
@@ -314,12 +326,12 @@ public final class SchemaStore {
     if (isAtWork) {
       throw new RegistryException(
           RegistryException.NOT_PERMITTED,
-          "another schema registry is at work on this cluster (the group %s has members): send changes to that one, or stop it"
+          "another schema registry is running on this cluster (the group %s has members): send changes to that registry, or stop it"
               .formatted(OTHERS_GROUP));
     }
   }
 
-  /** Sees to it that there is a topic to write to, and that it keeps what is written. */
+  /** Creates the topic if it does not exist, and otherwise checks that it is compacted. */
   private void create() {
     MetadataImage image = metadata.image();
     String name = SchemaLog.PARTITION.topic();

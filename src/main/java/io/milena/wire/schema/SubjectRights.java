@@ -231,7 +231,7 @@ public final class SubjectRights {
     if (!isVisible(schema)) {
       // IDs can be enumerated, so the error names no topic.
       throw new TopicAuthorizationException(
-          "%s has no right to DESCRIBE on any TOPIC that has schema %s"
+          "%s is not authorized to DESCRIBE on any TOPIC that has schema %s"
               .formatted(caller.principal(), name));
     }
     return schema;

@@ -1,8 +1,8 @@
 /**
- * A node's part in the schema registry, with an HTTP port or without. It follows the topic {@code
- * _schemas} from the first need on and answers from memory. Whoever is asked for a change decides
- * it, and the leader of the topic appends it if the log has not grown meanwhile: no id is given out
- * twice.
+ * The node's side of the schema registry, which works with or without an HTTP listener. From its
+ * first use, it tails the {@code _schemas} topic and serves queries from memory. The node that
+ * receives a change computes it, and the topic's leader appends it only if the log has not grown
+ * meanwhile, so no schema ID is assigned twice.
  */
 @NullMarked
 package io.milena.wire.schema;

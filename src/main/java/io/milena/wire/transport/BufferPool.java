@@ -8,21 +8,22 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Off-heap buffers for request bytes that outlive a read and for answers that a socket did not take
- * at once, under one budget for the node. Thread-safe.
+ * A pool of off-heap buffers with one budget for the node. The buffers hold request bytes that
+ * outlive a read, and response bytes that a socket did not accept immediately. This class is
+ * thread-safe.
  *
- * <p>Sizes are rounded up to powers of two from {@link #CLASS_BYTES_MIN}. The common path does not
- * come here: it works in the buffers that each event loop owns. As in Kafka, the budget is a
- * threshold: a buffer of any size is granted while less than the budget is in use, so that no frame
- * is too large to ever be read.
+ * <p>Sizes are rounded up to a power of two, starting at {@link #CLASS_BYTES_MIN}. The common path
+ * does not use the pool, but the buffers that each event loop owns. As in Kafka, the budget is a
+ * threshold: a buffer of any size is granted while usage is below the budget, so that even the
+ * largest frame can eventually be read.
  */
 public final class BufferPool {
   public static final int CLASS_BYTES_MIN = 1024;
 
-  /** Larger buffers are rare, and freed instead of kept. */
+  /** The size of the largest pooled buffer. Larger buffers are rare, and are freed on release. */
   public static final int KEPT_BYTES_MAX = 2 * 1024 * 1024;
 
-  /** Free memory kept for reuse; what comes back beyond it is freed. */
+  /** The maximum free memory retained for reuse. Buffers released beyond it are freed. */
   public static final long FREE_BYTES_MAX = 32L * 1024 * 1024;
 
   private final long budgetBytes;
@@ -39,7 +40,7 @@ public final class BufferPool {
     }
   }
 
-  /** Whether connections must wait with requests that need memory. */
+  /** Returns whether the budget is used up, in which case requests that need memory must wait. */
   public boolean isExhausted() {
     return usedBytes >= budgetBytes;
   }
@@ -48,17 +49,20 @@ public final class BufferPool {
     return usedBytes;
   }
 
-  /** Buffers that have not come back, charged or not. */
+  /** Returns the number of unreleased buffers, whether or not they count against the budget. */
   public synchronized int outstanding() {
     return outstanding;
   }
 
-  /** A buffer within the budget, or null when it is used up. */
+  /** Acquires a buffer, or returns null if the budget is used up. */
   public synchronized @Nullable PooledBuffer tryAcquire(int sizeBytes) {
     return isExhausted() ? null : acquire(sizeBytes);
   }
 
-  /** A buffer even beyond the budget: for bytes that have been read already or must be answered. */
+  /**
+   * Acquires a buffer even if the budget is used up, for bytes that were already read or must be
+   * sent.
+   */
   public synchronized PooledBuffer acquire(int sizeBytes) {
     PooledBuffer buffer = acquireUncharged(sizeBytes);
     charge(buffer);
@@ -66,8 +70,8 @@ public final class BufferPool {
   }
 
   /**
-   * A buffer that does not count against the budget: an event loop's own, and the bytes of one read
-   * of a connection that waits for the budget.
+   * Acquires a buffer that does not count against the budget. This is for an event loop's own
+   * buffers, and for one read's worth of bytes on a connection that is waiting for memory.
    */
   public synchronized PooledBuffer acquireUncharged(int sizeBytes) {
     outstanding++;
@@ -87,7 +91,8 @@ public final class BufferPool {
   }
 
   /**
-   * Counts an uncharged buffer from now on: its loop has left it to requests that still need it.
+   * Starts counting an uncharged buffer against the budget, when its event loop hands it over to
+   * requests that still need it.
    */
   public synchronized void charge(PooledBuffer buffer) {
     if (!buffer.charged) {
@@ -97,8 +102,8 @@ public final class BufferPool {
   }
 
   /**
-   * Runs the task once when the budget has room again, at once if it has. At most one task waits
-   * for each connection.
+   * Runs a task once when memory is available again, or immediately if it is available now. Each
+   * connection has at most one waiting task.
    */
   public void awaitSpace(Runnable task) {
     synchronized (this) {

@@ -1,16 +1,22 @@
 package io.milena.wire.transport;
 
-/** Tells other protocols by their first four bytes, which here would be a frame's size. */
+/**
+ * Recognizes other protocols by their first four bytes, which the Kafka protocol reads as a frame
+ * size.
+ */
 public final class ForeignProtocol {
   private static final int TLS_HANDSHAKE = 0x16;
   private static final int TLS_MAJOR_VERSION = 0x03;
 
-  /** Clients begin with ApiVersions. */
+  /** An upper bound for a Kafka client's first frame, which is normally ApiVersions. */
   private static final int FIRST_FRAME_BYTES_MAX = 1 << 20;
 
   private ForeignProtocol() {}
 
-  /** What the peer seems to speak and what to do, to follow "it sent ..."; empty if unknown. */
+  /**
+   * Returns a sentence to append to an error message that names the peer's probable protocol and
+   * the remedy, or an empty string if the protocol is unknown.
+   */
   public static String hint(int sizeField) {
     if (sizeField >>> 24 == TLS_HANDSHAKE && (sizeField >>> 16 & 0xff) == TLS_MAJOR_VERSION) {
       return ". It looks like a TLS handshake, and this listener is not encrypted: set"
@@ -19,7 +25,7 @@ public final class ForeignProtocol {
     return hintOfHttp(sizeField);
   }
 
-  /** The same where a TLS handshake should begin. */
+  /** Works like {@link #hint} for a listener that expects a TLS handshake. */
   static String hintOfPlain(int firstBytes) {
     boolean isSize = firstBytes > 0 && firstBytes < FIRST_FRAME_BYTES_MAX;
     return isSize
@@ -31,8 +37,8 @@ public final class ForeignProtocol {
   private static String hintOfHttp(int firstBytes) {
     return switch (ascii(firstBytes)) {
       case "GET ", "POST", "PUT ", "HEAD", "DELE", "OPTI", "PATC", "CONN", "PRI " ->
-          ". It looks like an HTTP request, and this is a Kafka port: HTTP has a port of its own,"
-              + " --http HOST:PORT";
+          ". It looks like an HTTP request, and this is a Kafka port: use the HTTP port, which is"
+              + " set with --http HOST:PORT";
       default -> "";
     };
   }

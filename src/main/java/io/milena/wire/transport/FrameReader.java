@@ -7,19 +7,21 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Cuts what a peer sends into frames: {@code int32 size | size bytes}. A frame is served where it
- * was read, in the buffer that the loop's connections share. What cannot be served yet is kept in
- * memory of its own: a frame that is incomplete, or all that was read behind a request that must be
- * answered first. So at most one read's bytes, or one frame, are kept.
+ * Splits a peer's byte stream into frames of the form {@code int32 size | size bytes}. A frame is
+ * normally processed in place, in the read buffer that the event loop's connections share. Bytes
+ * that cannot be processed yet are moved to a dedicated buffer: an incomplete frame, or everything
+ * read after a request whose response must be sent first. At most one read's worth of bytes, or one
+ * frame, is retained.
  *
- * <p>Use: {@link #read}; for each frame that {@link #hasNext} finds serve it, then {@link
- * #advance}; at last {@link #keep} the rest, before anybody else uses the shared buffer.
+ * <p>Call {@link #read}. While {@link #hasNext} returns true, process the frame and call {@link
+ * #advance}. Finally, call {@link #keep} before anything else uses the shared buffer.
  */
 public final class FrameReader {
   public static final int SIZE_FIELD_BYTES = 4;
 
   /**
-   * Kept bytes up to this many are joined with the next ones by a copy, not by a gathering read.
+   * Up to this many retained bytes are copied in front of the next read, instead of using a
+   * scattering read.
    */
   private static final int JOIN_BYTES_MAX = 1024;
 
@@ -29,16 +31,22 @@ public final class FrameReader {
   private int frameBytesMax;
   private String limitName;
 
-  /** Where the next frame lies, from {@link #next} to {@link #end}, exclusive; null for nowhere. */
+  /**
+   * The buffer with the unprocessed bytes, from {@link #next} to {@link #end} (exclusive), or null
+   * if there are none.
+   */
   private @Nullable PooledBuffer memory;
 
-  /** Whether the memory is held here, and not the loop's shared buffer. */
+  /** Whether {@link #memory} is a dedicated buffer rather than the event loop's shared one. */
   private boolean isKept;
 
   private int next;
   private int end;
 
-  /** The shared buffer, when it has what follows the frame in {@link #memory}; up to this index. */
+  /**
+   * The shared buffer, if it holds the bytes that follow the frame in {@link #memory}, up to {@link
+   * #followingEnd}.
+   */
   private @Nullable PooledBuffer following;
 
   private int followingEnd;
@@ -55,58 +63,64 @@ public final class FrameReader {
   }
 
   /**
-   * For the requests of a client, which wait for the node's request memory.
+   * Creates a reader for client requests, which are subject to the node's request memory budget.
    *
-   * @param frameBytesMax {@code socket.request.max.bytes}, without the size field
+   * @param frameBytesMax {@code socket.request.max.bytes}, excluding the size field
    */
   public static FrameReader ofRequests(BufferPool pool, int frameBytesMax) {
     return new FrameReader(pool, frameBytesMax, "socket.request.max.bytes", true);
   }
 
   /**
-   * For the answers of another node, which this one has asked for: there is always memory for them.
+   * Creates a reader for responses from another node. They never wait for memory, because this node
+   * requested them.
    *
-   * @param frameBytesMax largest one taken, without its size field
+   * @param frameBytesMax the maximum frame size, excluding the size field
    */
   public static FrameReader ofAnswers(BufferPool pool, int frameBytesMax) {
     return new FrameReader(pool, frameBytesMax, "this node", false);
   }
 
   /**
-   * For the requests of a client that has to log in.
+   * Creates a reader for the requests of a client that has not authenticated yet.
    *
-   * @param pool of such clients: the others' memory is none of theirs
-   * @param frameBytesMax {@code sasl.server.max.receive.size}, without the size field
+   * @param pool the separate pool for unauthenticated clients
+   * @param frameBytesMax {@code sasl.server.max.receive.size}, excluding the size field
    */
   public static FrameReader beforeLogin(BufferPool pool, int frameBytesMax) {
     return new FrameReader(pool, frameBytesMax, "sasl.server.max.receive.size", true);
   }
 
-  /** The client has logged in, and may from now on send what {@link #ofRequests} allows. */
+  /**
+   * Switches to the pool and size limit of {@link #ofRequests} after the client has authenticated.
+   */
   public void loggedIn(BufferPool pool, int frameBytesMax) {
     this.pool = pool;
     this.frameBytesMax = largest(frameBytesMax);
     this.limitName = "socket.request.max.bytes";
   }
 
-  /** Whether nothing is left of what was read. */
+  /** Returns whether no unprocessed bytes remain. */
   public boolean isEmpty() {
     return memory == null;
   }
 
-  /** Whether a frame is kept of which the first bytes are there, its API key among them. */
+  /**
+   * Returns whether a partial frame is being read into a dedicated buffer. Its API key is then
+   * available.
+   */
   public boolean isGathering() {
     return end - next > JOIN_BYTES_MAX;
   }
 
   /**
-   * Reads once.
+   * Performs one read.
    *
-   * @param shared memory to read into; what it had before is lost
-   * @param bytesMax how much of it to use
-   * @param isNextServed for a frame that is being gathered: whether it can be served once it is
-   *     whole, so that what follows it may be read too
-   * @return bytes read, -1 at the end of the stream
+   * @param shared the buffer to read into, whose contents are overwritten
+   * @param bytesMax the maximum number of bytes of that buffer to use
+   * @param isNextServed whether a partial frame can be processed as soon as it is complete, in
+   *     which case the bytes after it may be read too
+   * @return the number of bytes read, or -1 at the end of the stream
    */
   public long read(Transport transport, PooledBuffer shared, int bytesMax, boolean isNextServed)
       throws IOException {
@@ -142,9 +156,9 @@ public final class FrameReader {
   }
 
   /**
-   * Whether a whole frame is there.
+   * Returns whether a complete frame is available.
    *
-   * @throws MalformedFrameException when there is a size field that no frame may have
+   * @throws MalformedFrameException if the size field is negative or exceeds the limit
    */
   public boolean hasNext() throws MalformedFrameException {
     if (end - next < SIZE_FIELD_BYTES) {
@@ -164,27 +178,33 @@ public final class FrameReader {
     return isWhole();
   }
 
-  /** Whether the next frame, whose size is known to be allowed, is there to its end. */
+  /** Returns whether the next frame is complete. Its size must already have been validated. */
   public boolean isWhole() {
     return end - next >= SIZE_FIELD_BYTES && end - next - SIZE_FIELD_BYTES >= frameBytes();
   }
 
-  /** The memory that the next frame lies in: retained by who needs it after {@link #advance}. */
+  /**
+   * Returns the buffer that holds the next frame. A caller that needs it after {@link #advance}
+   * must retain it.
+   */
   public PooledBuffer memory() {
     return Objects.requireNonNull(memory);
   }
 
-  /** Where the next frame begins, behind its size field. */
+  /** Returns the position of the next frame, after its size field. */
   public int frameFrom() {
     return next + SIZE_FIELD_BYTES;
   }
 
-  /** Size of the next frame, without its size field, which must be there. */
+  /**
+   * Returns the size of the next frame, excluding the size field, which must already have been
+   * read.
+   */
   public int frameBytes() {
     return memory().bytes.getInt(next);
   }
 
-  /** Goes on to what follows the next frame. */
+  /** Skips past the next frame. */
   public void advance() {
     next += SIZE_FIELD_BYTES + frameBytes();
     if (next == end) {
@@ -198,10 +218,11 @@ public final class FrameReader {
   }
 
   /**
-   * Moves what is left out of the shared buffer, and to where its first frame has room.
+   * Moves the unprocessed bytes from the shared buffer to a buffer that is large enough for their
+   * first frame.
    *
-   * @return false while the node's request memory has no room for that frame: to be called again
-   *     once it has, and nothing is to be read before
+   * @return false if the request memory budget is exhausted. The caller must then stop reading, and
+   *     call this method again when memory is available.
    */
   public boolean keep() {
     PooledBuffer from = memory;
@@ -220,7 +241,7 @@ public final class FrameReader {
       if (isKept) {
         return false;
       }
-      // Outside the budget, or what waits for memory could itself use it up for good.
+      // Do not charge this buffer, or waiting connections could exhaust the budget permanently.
       own = pool.acquireUncharged(count);
     }
     own.bytes.put(0, from.bytes, next, count);
@@ -231,16 +252,15 @@ public final class FrameReader {
     return hasRoom;
   }
 
-  /** What there is of a frame at the end of the stream, in words. */
+  /** Describes the incomplete frame at the end of the stream, for an error message. */
   public String begun() {
     int count = end - next;
     return count < SIZE_FIELD_BYTES
-        ? "%d of the 4 bytes of a frame's size, then no more".formatted(count)
-        : "%d of the %d bytes of a frame, then no more"
-            .formatted(count - SIZE_FIELD_BYTES, frameBytes());
+        ? "only %d of the 4 bytes of a frame's size field".formatted(count)
+        : "only %d of the %d bytes of a frame".formatted(count - SIZE_FIELD_BYTES, frameBytes());
   }
 
-  /** Forgets what is left, and gives back what is held. */
+  /** Discards the unprocessed bytes and releases the dedicated buffer. */
   public void drop() {
     PooledBuffer held = isKept ? memory : null;
     memory = null;

@@ -10,14 +10,15 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 
 /**
- * BoringSSL's part of one connection. It holds two files (a pipe of Conscrypt's) and up to 50 KiB
- * outside the heap, so there are only so many in a process, and each must be closed.
+ * The BoringSSL engine of one connection. It holds two file descriptors (a Conscrypt pipe) and up
+ * to 50 KiB of native memory, so the number of engines per process is limited and each must be
+ * closed.
  */
 final class NativeEngine implements AutoCloseable {
   private static final int FILES = 2;
   private static final int ENGINES_MAX = 4_096;
 
-  /** They take a quarter at most of the files that connections may have. */
+  /** Limits the engines to a quarter of the file descriptor budget for connections. */
   private static final Semaphore FREE =
       new Semaphore(Math.min(ENGINES_MAX, FileBudget.ofProcess().connectionsMax() / 4 / FILES));
 
@@ -29,7 +30,10 @@ final class NativeEngine implements AutoCloseable {
     FileBudget.ofProcess().countConnections(FILES);
   }
 
-  /** Empty where there is no room for another: the JDK needs neither files nor native memory. */
+  /**
+   * Opens an engine, or returns empty if the limit is reached. The caller then uses the JDK's
+   * engine, which needs neither file descriptors nor native memory.
+   */
   static Optional<NativeEngine> open(SSLContext context) {
     if (!FileBudget.ofProcess().hasRoomForConnection() || !FREE.tryAcquire()) {
       return Optional.empty();
@@ -46,21 +50,21 @@ final class NativeEngine implements AutoCloseable {
     return engine;
   }
 
-  /** On any thread, any number of times. */
+  /** Closes the engine. This method is idempotent and may be called from any thread. */
   @Override
   public void close() {
     if (isClosed.getAndSet(true)) {
       return;
     }
     try {
-      // Conscrypt lets go once there is nothing left to say or to hear.
+      // Conscrypt frees its resources once both directions are closed and drained.
       engine.closeOutbound();
       if (!engine.isOutboundDone()) {
         engine.wrap(ByteBuffer.allocate(0), ByteBuffer.allocate(TlsBuffers.PACKET_BYTES_MAX));
       }
       engine.closeInbound();
     } catch (SSLException ignored) {
-      // Then it does when it is collected.
+      // The resources are then freed when the engine is garbage collected.
     } finally {
       FileBudget.ofProcess().countConnections(-FILES);
       FREE.release();

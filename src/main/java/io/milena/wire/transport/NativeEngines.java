@@ -20,17 +20,20 @@ import org.apache.kafka.common.security.ssl.DefaultSslEngineFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Has {@link BoringSsl} encrypt the connections that a listener accepts, by the keys and rules that
- * Kafka's code has read. Thread-safe.
+ * Creates {@link BoringSsl} engines for a listener's connections, from the keys and settings that
+ * Kafka's SSL factory has loaded. This class is thread-safe.
  */
 final class NativeEngines {
   private static final List<String> PROTOCOLS = List.of("TLSv1.2", "TLSv1.3");
 
-  /** BoringSSL takes any of them, whatever it is told. */
+  /** BoringSSL always enables all of these, regardless of the configuration. */
   private static final List<String> SUITES_OF_TLS_1_3 =
       List.of("TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256");
 
-  /** By kind of key. Conscrypt finds a key by the suites of TLS 1.2, also for 1.3. */
+  /**
+   * The cipher suite that each key algorithm requires. Conscrypt selects keys by TLS 1.2 suites,
+   * even for TLS 1.3.
+   */
   private static final Map<String, String> SUITE_OF_KEY =
       Map.of(
           "EC",
@@ -51,9 +54,9 @@ final class NativeEngines {
   }
 
   /**
-   * Empty where BoringSSL does not run, or would not do as the settings say.
+   * Returns a factory, or empty if BoringSSL is unavailable or cannot honor the settings.
    *
-   * @param read what the settings came to
+   * @param read the JDK engine factory that was configured from the settings
    */
   static Optional<NativeEngines> of(DefaultSslEngineFactory read, Map<String, Object> settings)
       throws GeneralSecurityException {
@@ -72,8 +75,8 @@ final class NativeEngines {
 
   private static boolean canStandFor(SSLEngine model, KeyStore keys)
       throws GeneralSecurityException {
-    // Conscrypt does not tell why a client's certificate is refused, and prints a stack trace for
-    // each.
+    // Conscrypt does not report why it rejects a client certificate, and prints a stack trace for
+    // each one.
     if (model.getNeedClientAuth() || model.getWantClientAuth()) {
       return false;
     }
@@ -99,7 +102,9 @@ final class NativeEngines {
         .orElse(null);
   }
 
-  /** For one connection, if there is room. */
+  /**
+   * Returns a server engine for one connection, or empty if the limit on native engines is reached.
+   */
   Optional<NativeEngine> accepted() {
     Optional<NativeEngine> opened = NativeEngine.open(context);
     opened

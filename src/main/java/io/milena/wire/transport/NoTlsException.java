@@ -2,7 +2,10 @@ package io.milena.wire.transport;
 
 import java.io.IOException;
 
-/** A peer speaks something else where a TLS handshake should begin; nothing was said to it. */
+/**
+ * Thrown if a peer sends another protocol instead of a TLS handshake. Nothing has been sent to the
+ * peer.
+ */
 public final class NoTlsException extends IOException {
 
   private static final long serialVersionUID = 1;

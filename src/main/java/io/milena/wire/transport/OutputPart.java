@@ -4,16 +4,17 @@ import java.nio.ByteBuffer;
 import org.apache.kafka.common.record.internal.TransferableRecords;
 import org.jspecify.annotations.Nullable;
 
-/** A piece of what is to be written to a connection, with how much of it is left. */
+/** A piece of a connection's pending output, which tracks how much of it remains to be written. */
 public sealed interface OutputPart {
 
   /**
    * Bytes in memory.
    *
-   * @param bytes what is left, from position to limit
-   * @param owner released once they are written; null for bytes on the heap or of the loop
-   * @param ofLoop whether they lie in the loop's write buffer, and must be moved out of it when the
-   *     socket does not take them
+   * @param bytes the remaining bytes, from position to limit
+   * @param owner the buffer to release once they are written, or null for bytes on the heap or in
+   *     the event loop's buffer
+   * @param ofLoop whether the bytes are in the event loop's write buffer, and must be copied if the
+   *     socket does not accept them
    */
   record Bytes(ByteBuffer bytes, @Nullable PooledBuffer owner, boolean ofLoop)
       implements OutputPart {}

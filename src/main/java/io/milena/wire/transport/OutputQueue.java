@@ -6,12 +6,13 @@ import java.util.ArrayDeque;
 import java.util.Collection;
 
 /**
- * What a connection's socket has not taken yet, in order. Bounded because nothing is serialised for
- * a connection while this holds something: at most one {@link ResponseBatch} is in it.
+ * The output that a connection's socket has not accepted yet, in order. It holds at most one {@link
+ * ResponseBatch}, because no response is serialized while the queue is not empty.
  */
 public final class OutputQueue {
   /**
-   * How many buffers one gathering write takes at most; Linux takes 1,024, the JDK 16 at a time.
+   * The maximum number of buffers in one gathering write. Linux accepts 1,024, but the JDK passes
+   * 16 at a time.
    */
   private static final int GATHER_MAX = 16;
 
@@ -65,7 +66,9 @@ public final class OutputQueue {
     return total;
   }
 
-  /** Copies what lies in the loop's write buffer, which the loop is about to use again. */
+  /**
+   * Copies the parts that are in the event loop's write buffer, which the loop is about to reuse.
+   */
   public void leaveLoopBuffer(BufferPool pool) {
     int count = parts.size();
     for (int i = 0; i < count; i++) {

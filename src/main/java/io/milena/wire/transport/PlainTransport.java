@@ -47,7 +47,9 @@ public final class PlainTransport implements Transport {
     return file.transferTo(positionBytes, countBytes, channel);
   }
 
-  /** Nothing is held back here: what a write did not take is still the caller's. */
+  /**
+   * Returns false, because this transport does not buffer. Unwritten bytes remain with the caller.
+   */
   @Override
   public boolean hasPendingWrites() {
     return false;

@@ -6,14 +6,17 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Off-heap memory that goes back to its pool when the last of its holders lets go. Whoever acquired
- * it holds it once; {@link #retain} and {@link #release} may be called from any thread, the bytes
- * themselves belong to the network thread.
+ * A reference-counted off-heap buffer that returns to its pool on the last release. It starts with
+ * one reference. {@link #retain} and {@link #release} are thread-safe, but the bytes may be
+ * accessed only on the network thread.
  */
 public final class PooledBuffer implements ReceivedBytes {
   public final ByteBuffer bytes;
 
-  /** Set where the memory is too large to keep: closed, and so freed, on the last release. */
+  /**
+   * The arena of a buffer that is too large to pool. It is closed on the last release, which frees
+   * the memory.
+   */
   public final @Nullable Arena arena;
 
   /** Whether it counts against the pool's budget; guarded by the pool. */

@@ -1,13 +1,13 @@
 package io.milena.wire.transport;
 
 /**
- * Memory that received bytes lie in. It is used again once everyone who retained it has released
- * it; both may be done from any thread.
+ * Reference-counted memory that holds received bytes. It is reused after its last release. Both
+ * methods are thread-safe.
  */
 public interface ReceivedBytes {
-  /** Keeps the bytes beyond the call they were handed over in. */
+  /** Adds a reference, so that the bytes remain valid after the call that provided them. */
   ReceivedBytes retain();
 
-  /** Lets go of what was retained once. */
+  /** Releases one reference. */
   void release();
 }

@@ -14,17 +14,17 @@ import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
- * The certificates that a listener shows, each issued by the next: first its own, and last that of
- * the authority, unless the listener's owner left that out.
+ * Retrieves the certificate chain that a listener presents. The listener's own certificate comes
+ * first and the CA certificate last, unless the operator omitted it.
  */
 public final class ShownCertificates {
 
   private ShownCertificates() {}
 
   /**
-   * What was shown on a connection.
+   * Returns the chain that the peer presented on a connection.
    *
-   * @param secured by {@link TlsContext#connect}
+   * @param secured a socket returned by {@link TlsContext#connect}
    */
   public static List<X509Certificate> of(Socket secured) throws IOException {
     return Stream.of(((SSLSocket) secured).getSession().getPeerCertificates())
@@ -33,8 +33,8 @@ public final class ShownCertificates {
   }
 
   /**
-   * Looks, and trusts nobody for it: the caller must know by other means whether they are the right
-   * ones.
+   * Connects to a listener and returns its chain without verifying it. The caller must verify it by
+   * other means.
    */
   public static List<X509Certificate> at(InetSocketAddress listener, int timeoutMs)
       throws IOException {
@@ -55,7 +55,9 @@ public final class ShownCertificates {
     }
   }
 
-  /** Has no objections, as nothing is said on its connections. */
+  /**
+   * Trusts every certificate, which is safe because no application data is sent on its connections.
+   */
   private static final class Looking extends X509ExtendedTrustManager {
 
     @Override

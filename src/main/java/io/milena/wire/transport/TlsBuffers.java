@@ -4,25 +4,25 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Memory that the encrypted connections of a thread share: nothing is left in it between two calls.
+ * Scratch buffers that the TLS connections of one thread share. They hold no data between calls.
  */
 public final class TlsBuffers {
   /**
-   * What the JDK puts into a record with TLS 1.3, some bytes less than with 1.2: a few too many
-   * would be a record of their own.
+   * The plaintext size of one JDK record with TLS 1.3, which is slightly less than with TLS 1.2.
+   * Any excess would need a separate record.
    */
   static final int RECORD_BYTES = 16 * 1024 - 17;
 
-  /** Enough for a record with all that goes around it. */
+  /** An upper bound for the size of an encrypted record, including its overhead. */
   static final int PACKET_BYTES_MAX = 17 * 1024;
 
-  /** Records that are encrypted for one write, or read at once. */
+  /** The number of records that are encrypted for one write or read at once. */
   private static final int RECORDS = 8;
 
-  /** What is encrypted, in each direction. */
+  /** The ciphertext buffers for both directions. */
   record Packets(ByteBuffer received, ByteBuffer toSend) {}
 
-  /** What is about to be encrypted. */
+  /** The plaintext that is about to be encrypted. */
   final ByteBuffer plain;
 
   private final int packetsBytes;
@@ -34,15 +34,20 @@ public final class TlsBuffers {
   }
 
   /**
-   * @param records that are encrypted for one write: so much a connection holds whose peer stops
-   *     reading
+   * Allocates the buffers.
+   *
+   * @param records the number of records that are encrypted for one write. A connection whose peer
+   *     stops reading retains this much.
    */
   public TlsBuffers(int records) {
     packetsBytes = records * PACKET_BYTES_MAX;
     plain = ByteBuffer.allocateDirect(records * RECORD_BYTES);
   }
 
-  /** For the JDK, whose AES works on arrays and copies anything else piece by piece. */
+  /**
+   * Returns heap buffers for the JDK engine, whose AES implementation works on arrays and copies
+   * other buffers in chunks.
+   */
   Packets onHeap() {
     if (onHeap == null) {
       onHeap = new Packets(ByteBuffer.allocate(packetsBytes), ByteBuffer.allocate(packetsBytes));
@@ -50,7 +55,7 @@ public final class TlsBuffers {
     return onHeap;
   }
 
-  /** For BoringSSL, which does not reach into the heap. */
+  /** Returns direct buffers for BoringSSL, which cannot access the heap. */
   Packets direct() {
     if (direct == null) {
       direct =

@@ -33,25 +33,27 @@ import org.apache.kafka.common.security.ssl.SslFactory;
 import org.apache.kafka.common.security.ssl.SslPrincipalMapper;
 
 /**
- * The certificates and rules by which connections are encrypted, from Kafka's settings {@code
- * ssl.*}. They may be replaced at any time, which holds for connections made from then on.
- * Thread-safe.
+ * The TLS certificates and options from Kafka's {@code ssl.*} settings. They can be reloaded at any
+ * time, which affects only new connections. This class is thread-safe.
  */
 public final class TlsContext {
-  /** Settings of which each names a file of certificates. */
+  /** The settings that name a certificate file. */
   private static final List<String> LOCATIONS =
       List.of(SslConfigs.SSL_KEYSTORE_LOCATION_CONFIG, SslConfigs.SSL_TRUSTSTORE_LOCATION_CONFIG);
 
-  /** What Kafka's code says of a certificate that this very listener does not trust. */
+  /** Part of Kafka's error message for a listener that does not trust its own certificate. */
   private static final String OWN_CERTIFICATE_REFUSED = "can't connect to a server SSLEngine";
 
   /**
-   * The protocol that a node offers in its hello (ALPN, RFC 7301), to be asked for its certificate
-   * at a listener that asks clients for none.
+   * The ALPN protocol (RFC 7301) that a node offers in its ClientHello, so that a listener without
+   * client authentication still requests its certificate.
    */
   private static final String NODE_PROTOCOL = "milena-node";
 
-  /** The whole extension, as a host may have that name, too: type 16, three lengths, the name. */
+  /**
+   * The entire ALPN extension: type 16, three lengths and the name. The name alone could also be a
+   * host name.
+   */
   private static final String NODE_OFFER = "\0\20\0\16\0\14\13" + NODE_PROTOCOL;
 
   private final String listenerName;
@@ -66,7 +68,7 @@ public final class TlsContext {
     NODES
   }
 
-  /** What the settings came to; never changed. */
+  /** The immutable result of loading the settings. */
   private record Loaded(
       Map<String, Object> settings,
       SslFactory factory,
@@ -86,13 +88,13 @@ public final class TlsContext {
   }
 
   /**
-   * Reads the certificates of a listener.
+   * Loads the certificates of a listener.
    *
-   * @param settings by Kafka's names, of which those that begin with {@code listener.name.NAME.}
-   *     win
-   * @param isBetweenNodes whether nodes connect to each other by it: then it must trust its own
+   * @param settings the settings under their Kafka names; those prefixed with {@code
+   *     listener.name.NAME.} take precedence
+   * @param isBetweenNodes whether this is the inter-node listener, which must trust its own
    *     certificate
-   * @throws ConfigException that names the setting that is wrong, and no secret
+   * @throws ConfigException if a setting is invalid; the message names it and contains no secrets
    */
   public static TlsContext ofListener(
       String listenerName, Map<String, String> settings, boolean isBetweenNodes) {
@@ -101,12 +103,12 @@ public final class TlsContext {
   }
 
   /**
-   * For mutual TLS between the nodes of a secured cluster. Both sides show a certificate of the
-   * cluster's authority, which only nodes have: its names do not matter.
+   * Creates the context for mutual TLS between the nodes of a secured cluster. Both sides present a
+   * certificate from the cluster's CA. Only nodes have one, so host names are not verified.
    *
-   * @param identity this node's key and certificate, in PEM
-   * @param authority the cluster's, in PEM
-   * @throws ConfigException that says what is wrong with them
+   * @param identity a PEM file with this node's key and certificate
+   * @param authority a PEM file with the cluster's CA certificate
+   * @throws ConfigException if the files are unusable
    */
   public static TlsContext ofNodes(Path identity, Path authority) {
     return new TlsContext(
@@ -130,33 +132,33 @@ public final class TlsContext {
   }
 
   /**
-   * Whether the first record of a connection says that a node speaks. It is searched and not
-   * parsed: who says so without being one is refused by the handshake.
+   * Returns whether a connection's first record offers the node protocol. The record is searched
+   * rather than parsed, which is safe because the handshake rejects any peer that is not a node.
    */
   static boolean isHelloOfNode(ByteBuffer record) {
     return StandardCharsets.ISO_8859_1.decode(record).toString().contains(NODE_OFFER);
   }
 
   /**
-   * Reads whom a client trusts, and its certificate if it has one.
+   * Loads a client's truststore and, if it has one, its certificate.
    *
-   * @throws ConfigException that names the setting that is wrong, and no secret
+   * @throws ConfigException if a setting is invalid; the message names it and contains no secrets
    */
   public static TlsContext ofClient(Map<String, String> settings) {
     return new TlsContext("", Role.CLIENT, settings);
   }
 
   /**
-   * Takes over settings, and files of certificates, that have changed.
+   * Reloads the settings and certificate files if they have changed.
    *
-   * @return whether anything had
-   * @throws ConfigException that says what is wrong with them: what was there holds on
+   * @return whether anything changed
+   * @throws ConfigException if they are invalid, in which case the previous ones remain in use
    */
   public boolean renew(Map<String, String> settings) {
     return takeOver(parse(settings));
   }
 
-  /** The same for files alone. */
+  /** Reloads the certificate files if they have changed, and returns whether they had. */
   public boolean renew() {
     return takeOver(loaded.settings());
   }
@@ -168,9 +170,9 @@ public final class TlsContext {
   }
 
   /**
-   * Tries what {@link #renew} would take over, and changes nothing.
+   * Validates new settings as {@link #renew} would, without applying them.
    *
-   * @throws ConfigException that says what is wrong with them
+   * @throws ConfigException if they are invalid
    */
   public void check(Map<String, String> settings) {
     var _ = renewed(parse(settings));
@@ -207,7 +209,7 @@ public final class TlsContext {
     parsed.keySet().removeIf(name -> !name.startsWith("ssl."));
     parsed.remove(SslConfigs.SSL_ENGINE_FACTORY_CLASS_CONFIG);
     parsed.remove(SslConfigs.SSL_PROVIDER_CONFIG, BoringSsl.PROVIDER_NAME);
-    // A listener may have none where the others have one.
+    // An empty value lets a listener unset a store that the other listeners inherit.
     LOCATIONS.forEach(name -> parsed.remove(name, ""));
     return parsed;
   }
@@ -248,7 +250,7 @@ public final class TlsContext {
     for (String setting : LOCATIONS) {
       if (settings.get(setting) instanceof String path && !Files.isReadable(Path.of(path))) {
         throw new ConfigException(
-            "%s%s is %s, which is no file that may be read here: correct the path, or its permissions"
+            "%s%s is %s, which is not a readable file: correct the path or the file's permissions"
                 .formatted(setting, ofListener(), path));
       }
     }
@@ -258,7 +260,7 @@ public final class TlsContext {
     if (settings.get(SslConfigs.SSL_KEYSTORE_LOCATION_CONFIG) == null
         && settings.get(SslConfigs.SSL_KEYSTORE_KEY_CONFIG) == null) {
       throw new ConfigException(
-          "listener %s speaks TLS, as listeners or milena.http says, and there is no certificate for it: set ssl.keystore.location and ssl.keystore.password, or ssl.keystore.type=PEM with ssl.keystore.key and ssl.keystore.certificate.chain"
+          "listener %s uses TLS (see listeners or milena.http), but there is no certificate for it: set ssl.keystore.location and ssl.keystore.password, or ssl.keystore.type=PEM with ssl.keystore.key and ssl.keystore.certificate.chain"
               .formatted(listenerName));
     }
   }
@@ -267,29 +269,29 @@ public final class TlsContext {
     return listenerName.isEmpty() ? "" : " of listener " + listenerName;
   }
 
-  /** Says what is at the bottom of it, and which settings it is about. */
+  /** Converts a failure to an exception that gives the root cause and the relevant settings. */
   private ConfigException explained(Exception failure, Map<String, Object> settings) {
     Throwable reason = failure;
     StringBuilder all = new StringBuilder();
     for (Throwable each = failure; each != null; each = each.getCause()) {
       all.append(each.getMessage()).append(" ");
-      // Below the JDK's first word there are only details.
+      // Stop at the first JDK exception, because its causes only add detail.
       reason = reason instanceof KafkaException ? each : reason;
     }
     Object trusted = settings.get(SslConfigs.SSL_TRUSTSTORE_LOCATION_CONFIG);
     String said = String.valueOf(reason.getMessage());
-    // Kafka's code has put exceptions into the text of others.
+    // Kafka embeds nested exceptions in its messages, so strip them.
     said = said.replaceFirst("^.*Exception: ", "").replaceFirst(" for configuration .*", "");
     String remedy;
     if (said.contains("does not match")) {
       remedy =
-          "the new certificate is of another subject or for fewer names, which"
-              + " ssl.allow.dn.changes=true and ssl.allow.san.changes=true allow";
+          "the new certificate has a different subject or fewer alternative names: set"
+              + " ssl.allow.dn.changes=true or ssl.allow.san.changes=true to allow that";
     } else if (all.indexOf(OWN_CERTIFICATE_REFUSED) >= 0 || said.contains("certification path")) {
       remedy =
-          "nodes connect to each other by this listener, and would not accept its certificate:"
-              + " ssl.truststore.* must have the authority that issued it, at a node that runs some"
-              + " seconds before";
+          "nodes connect to each other through this listener, and would not accept its certificate:"
+              + " add the issuing CA to ssl.truststore.* first, and on a running node wait a few"
+              + " seconds for it to be reloaded";
     } else if (all.indexOf("truststore") >= 0
         || (trusted != null && all.indexOf(trusted + " ") >= 0)) {
       remedy = "check ssl.truststore.location, .password and .type";
@@ -303,33 +305,36 @@ public final class TlsContext {
     return explained;
   }
 
-  /** Whether it was made by {@link #ofNodes}. */
+  /** Returns whether this context was created by {@link #ofNodes}. */
   public boolean isOfNodes() {
     return role == Role.NODES;
   }
 
-  /** Whether only who shows a certificate is let in. */
+  /** Returns whether clients must present a certificate. */
   public boolean requiresCertificates() {
     return "required"
         .equalsIgnoreCase(
             String.valueOf(loaded.settings().get(BrokerSecurityConfigs.SSL_CLIENT_AUTH_CONFIG)));
   }
 
-  /** For a connection that a listener has accepted, where BoringSSL is to encrypt it. */
+  /**
+   * Returns a BoringSSL engine for an accepted connection, or empty if the JDK's engine must be
+   * used.
+   */
   Optional<NativeEngine> acceptedNatively() {
     return loaded.nativeEngines().flatMap(NativeEngines::accepted);
   }
 
-  /** For a connection that a listener has accepted, by the JDK. */
+  /** Returns a JDK engine for an accepted connection. */
   public SSLEngine accepted(InetAddress peer) {
     return loaded.engines().createServerSslEngine(peer.getHostAddress(), 0);
   }
 
   /**
-   * For a connection to a listener.
+   * Returns an engine for an outgoing connection.
    *
-   * @param host as it was configured or advertised: its certificate must be for that name, unless
-   *     {@code ssl.endpoint.identification.algorithm} is empty
+   * @param host the configured or advertised host name. The server's certificate must match it,
+   *     unless {@code ssl.endpoint.identification.algorithm} is empty.
    */
   public SSLEngine connecting(String host, int port) {
     return connecting(loaded, host, port);
@@ -351,18 +356,18 @@ public final class TlsContext {
     return engine;
   }
 
-  /** The same on a socket, which is connected; blocks. */
+  /** Performs a blocking client handshake on a connected socket. */
   public Socket connect(Socket connected, String host, int port) throws IOException {
     Loaded current = loaded;
     return handshake(current, connected, connecting(current, host, port), true);
   }
 
-  /** For a socket that was accepted; blocks. */
+  /** Performs a blocking server handshake on an accepted socket. */
   public Socket accept(Socket accepted) throws IOException {
     return handshake(loaded, accepted, accepted(accepted.getInetAddress()), false);
   }
 
-  /** The engine has the settings, which a socket of the JDK's takes over. */
+  /** Performs a handshake on a JDK socket, with the parameters of an engine. */
   private static Socket handshake(Loaded current, Socket plain, SSLEngine engine, boolean isClient)
       throws IOException {
     SSLSocket socket =
@@ -378,7 +383,7 @@ public final class TlsContext {
     return socket;
   }
 
-  /** Who the certificate says the peer is; {@code User:ANONYMOUS} without one. */
+  /** Returns the principal of the peer's certificate, or {@code User:ANONYMOUS} if it has none. */
   KafkaPrincipal principal(SSLSession session, InetAddress peer) {
     return loaded.principals().build(new SslAuthenticationContext(session, peer, listenerName));
   }

@@ -7,12 +7,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.net.ssl.SSLException;
 
-/** Says why two sides did not come to terms, and what to do, where the JDK's words do not. */
+/** Translates TLS handshake failures into messages that state the cause and the remedy. */
 public final class TlsFailure {
 
   /**
-   * @param said part of what the JDK or BoringSSL says
-   * @param meaning what is wrong with the peer, and what to do
+   * A known failure.
+   *
+   * @param said a pattern that matches part of the JDK's or BoringSSL's message
+   * @param meaning the problem with the peer, and the remedy
    */
   private record Known(Pattern said, String meaning) {
     Known(String said, String meaning) {
@@ -20,7 +22,10 @@ public final class TlsFailure {
     }
   }
 
-  /** Among several lines of addresses and source files. */
+  /**
+   * Extracts the error code from BoringSSL's message, which has several lines of addresses and
+   * source files.
+   */
   private static final Pattern CODE_OF_BORINGSSL = Pattern.compile("OPENSSL_internal:(\\w+)");
 
   private static final String EXPIRED =
@@ -29,56 +34,60 @@ public final class TlsFailure {
   private static final String CLOSED = "it closed the connection during the TLS handshake";
 
   private static final String OF_OTHER_NAMES =
-      "its certificate is for other names than the one by which nodes reach it: issue one for that,"
-          + " or set ssl.endpoint.identification.algorithm to nothing";
+      "its certificate does not match the host name used to connect to it: issue a certificate for"
+          + " that name, or set ssl.endpoint.identification.algorithm to an empty value";
 
-  /** Of clients; the first that fits. */
+  /** Failures of incoming connections. The first match applies. */
   private static final List<Known> OF_CLIENTS =
       List.of(
           new Known(
               "alert: certificate_expired|_ALERT_CERTIFICATE_EXPIRED",
-              "it says that this node's certificate has expired: renew it"),
+              "it reports that this node's certificate has expired: renew the certificate"),
           new Known(
               "alert: |_ALERT_",
-              "it does not accept this node's certificate or the versions of TLS that it speaks:"
-                  + " the client needs the authority that issued the certificate (ssl.truststore.*,"
-                  + " ssl.ca.location), and the certificate the name that the client connects to"),
+              "it does not accept this node's certificate or TLS versions: the client must trust"
+                  + " the issuing CA (ssl.truststore.*, ssl.ca.location), and the certificate must"
+                  + " contain the host name that the client connects to"),
           new Known(
               "Empty client certificate chain",
-              "it has no certificate of an authority that ssl.truststore.* of this node has, and"
-                  + " ssl.client.auth asks for one: give the client one (ssl.keystore.*)"),
+              "it has no certificate from a CA in this node's ssl.truststore.*, and ssl.client.auth"
+                  + " requires one: configure ssl.keystore.* in the client"),
           new Known("validity check failed", EXPIRED),
           new Known(
               "PKIX path",
-              "its certificate was not issued by an authority that ssl.truststore.* of this node"
-                  + " has"));
+              "its certificate was not issued by a CA in this node's ssl.truststore.*"));
 
-  /** Of nodes that this one connects to; the first that fits. */
+  /** Failures of outgoing connections to nodes. The first match applies. */
   private static final List<Known> OF_NODES =
       List.of(
           new Known("validity check failed", EXPIRED),
           new Known(
-              "PKIX path",
-              "its certificate was not issued by an authority that ssl.truststore.* here has"),
+              "PKIX path", "its certificate was not issued by a CA in the local ssl.truststore.*"),
           new Known("terminated the handshake", CLOSED),
           new Known("No subject alternative", OF_OTHER_NAMES),
           new Known("No name matching", OF_OTHER_NAMES),
           new Known(
               "Unsupported or unrecognized SSL message",
-              "it does not speak TLS there: name a listener of the same security protocol"),
+              "it does not use TLS on that port: specify a listener with the same security"
+                  + " protocol"),
           new Known(
               "alert: ",
-              "it does not accept the certificate that it was shown, or there was none: set"
-                  + " ssl.keystore.* here, from an authority that ssl.truststore.* there has"));
+              "it does not accept the client certificate, or none was presented: set ssl.keystore.*"
+                  + " to a certificate from a CA in that node's ssl.truststore.*"));
 
   private TlsFailure() {}
 
-  /** Why a client's handshake failed, as a clause about the client. */
+  /**
+   * Explains a failed handshake with a client, as a clause that follows a mention of the client.
+   */
   public static String ofClient(IOException failure) {
     return reason(failure, OF_CLIENTS);
   }
 
-  /** Why there is no agreement with another node's listener, as a clause about that node. */
+  /**
+   * Explains a failed handshake with another node's listener, as a clause that follows a mention of
+   * that node.
+   */
   public static String ofNode(IOException failure) {
     return reason(failure, OF_NODES);
   }

@@ -8,9 +8,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Has the TLS handshake of a connection go on whenever its socket is ready. Signatures and keys are
- * made elsewhere, so that the other connections of the event loop do not wait for them. Lives on
- * one event loop, which runs what is attached to a ready key.
+ * Advances a connection's TLS handshake whenever its socket is ready. Signatures and keys are
+ * computed on other threads, so that they do not delay the event loop's other connections. It is
+ * confined to one event loop, which runs the attachment of each ready key.
  */
 public final class TlsHandshake implements Runnable {
   private final TlsTransport transport;
@@ -35,14 +35,14 @@ public final class TlsHandshake implements Runnable {
   }
 
   /**
-   * Begins it; on the loop's thread.
+   * Starts a handshake. Must be called on the event loop's thread.
    *
-   * @param key of the connected socket: until the end its interest and attachment are the
-   *     handshake's
-   * @param loop runs tasks on its thread
-   * @param threads compute
-   * @param end told once, on the loop's thread, of the failure or null; not once the key is
-   *     cancelled
+   * @param key the key of the connected socket. The handshake controls its interest set and
+   *     attachment until it ends.
+   * @param loop runs tasks on the event loop's thread
+   * @param threads runs the cryptographic computations
+   * @param end called once on the event loop's thread with the failure, or with null on success. It
+   *     is not called after the key is cancelled.
    */
   public static void begin(
       TlsTransport transport,
@@ -76,7 +76,7 @@ public final class TlsHandshake implements Runnable {
     } catch (IOException failure) {
       end.accept(failure);
     } catch (RejectedExecutionException stopping) {
-      end.accept(new IOException("this node stops", stopping));
+      end.accept(new IOException("this node is shutting down", stopping));
     }
   }
 

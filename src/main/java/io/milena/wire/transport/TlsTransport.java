@@ -19,33 +19,39 @@ import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A TCP connection encrypted with TLS. After {@link #handshake} it is used as any other.
+ * A TCP connection encrypted with TLS. After {@link #handshake}, it is used like any other
+ * transport.
  *
- * <p>It holds memory only while it must: the beginning of a record whose end has not come, what was
- * decrypted and found no room, and what was encrypted and the socket did not take. Each is less
- * than {@link TlsBuffers} has.
+ * <p>It holds buffers only while it has a partial incoming record, decrypted bytes that did not fit
+ * into the caller's buffer, or encrypted bytes that the socket did not accept. Each of them is
+ * smaller than the corresponding {@link TlsBuffers} buffer.
  */
 public final class TlsTransport implements Transport {
 
   /** What a handshake waits for. */
   enum Awaited {
-    /** Bytes of the peer. */
+    /** More bytes from the peer. */
     READ,
-    /** Room in the socket. */
+    /** Space in the socket's send buffer. */
     WRITE,
-    /** {@link #compute}. */
+    /** A call to {@link #compute}. */
     TASK,
-    /** It is done. */
+    /** The handshake is complete. */
     NOTHING
   }
 
   /** Content type, version and length. */
   private static final int RECORD_HEADER_BYTES = 5;
 
-  /** No version allows a longer one with the ciphers of today (RFC 8446, 5.2; RFC 5246, 6.2.3). */
+  /**
+   * The maximum record size with current ciphers, in any TLS version (RFC 8446, 5.2; RFC 5246,
+   * 6.2.3).
+   */
   private static final int RECORD_BYTES_MAX = 16 * 1024 + 320;
 
-  /** Of the record that ends a handshake of TLS 1.3: it is not worth another thread. */
+  /**
+   * The maximum size of a TLS 1.3 Finished record, which is too cheap to process on another thread.
+   */
   private static final int FINISHED_BYTES_MAX = 80;
 
   private static final int ALERT_RECORD = 0x15;
@@ -62,34 +68,36 @@ public final class TlsTransport implements Transport {
   private TlsContext context;
   private SSLEngine engine;
 
-  /** Whose the engine is, where it is BoringSSL's. */
+  /** The owner of the engine if it is a BoringSSL engine, otherwise null. */
   private volatile @Nullable NativeEngine ofNative;
 
-  /** Takes the place of the context if the first record is a node's; null once that is known. */
+  /**
+   * Replaces the context if the first record comes from a node. Null once that has been decided.
+   */
   private @Nullable TlsContext ofNodes;
 
-  /** What came and is not decrypted, from position to limit. */
+  /** Received bytes that are not decrypted yet, from position to limit. */
   private @Nullable PooledBuffer received;
 
-  /** What is decrypted and was not read, from position to limit. */
+  /** Decrypted bytes that have not been read yet, from position to limit. */
   private @Nullable PooledBuffer decrypted;
 
-  /** What is encrypted and not sent, from position to limit. */
+  /** Encrypted bytes that have not been sent yet, from position to limit. */
   private @Nullable PooledBuffer unsent;
 
   /**
-   * A record of the handshake for {@link #compute}: BoringSSL has no tasks, and computes as it
-   * reads.
+   * A handshake record for {@link #compute}. BoringSSL has no delegated tasks, and does its
+   * computation while unwrapping.
    */
   private @Nullable ByteBuffer toCompute;
 
-  /** What it had against that record. */
+  /** The failure from unwrapping that record. */
   private @Nullable SSLException objection;
 
-  /** Whether any TLS has ever come. */
+  /** Whether any TLS data has been received. */
   private boolean isBegun;
 
-  /** Whether the peer has said that it sends no more. */
+  /** Whether the peer has closed its outbound side. */
   private boolean isEnded;
 
   private TlsTransport(
@@ -110,9 +118,9 @@ public final class TlsTransport implements Transport {
   }
 
   /**
-   * For a connection that was accepted.
+   * Creates a transport for an accepted connection.
    *
-   * @param buffers of the thread that uses it at the moment
+   * @param buffers supplies the scratch buffers of the current thread
    */
   public static TlsTransport accepted(
       SocketChannel channel,
@@ -127,10 +135,10 @@ public final class TlsTransport implements Transport {
   }
 
   /**
-   * For a connection that is being made.
+   * Creates a transport for an outgoing connection.
    *
-   * @param node as it was asked for: its certificate must be for that name
-   * @param buffers of the thread that uses it at the moment
+   * @param node the requested address, whose host name the server's certificate must match
+   * @param buffers supplies the scratch buffers of the current thread
    */
   public static TlsTransport connecting(
       SocketChannel channel,
@@ -144,23 +152,24 @@ public final class TlsTransport implements Transport {
   }
 
   /**
-   * Has a peer that says it is a node prove it, by {@link TlsContext#ofNodes}. Before the
-   * handshake.
+   * Requires a peer that claims to be a node to authenticate with a {@link TlsContext#ofNodes}
+   * context. Must be called before the handshake.
    */
   public void expectNodes(TlsContext nodes) {
     ofNodes = nodes;
   }
 
-  /** Whether the peer has shown a node's certificate. After the handshake. */
+  /** Returns whether the peer presented a node certificate. Valid after the handshake. */
   public boolean isWithNode() {
     return context.isOfNodes();
   }
 
   /**
-   * Goes on with the handshake as far as it can.
+   * Advances the handshake as far as possible without blocking.
    *
-   * @throws SSLException when one of the two does not accept the other, who has been told
-   * @throws EOFException when the peer has closed; without a message if it had said nothing
+   * @throws SSLException if either side rejects the other; an alert has then been sent
+   * @throws EOFException if the peer closed the connection. It has no message if the peer sent
+   *     nothing.
    */
   Awaited handshake() throws IOException {
     try {
@@ -199,9 +208,9 @@ public final class TlsTransport implements Transport {
   }
 
   /**
-   * Goes on with the handshake as far as it can, and does what takes long, too.
+   * Advances the handshake as far as possible, and runs its computations on the calling thread.
    *
-   * @return the operation of a {@link SelectionKey} that it waits for; 0 once it is done
+   * @return the {@link SelectionKey} operation to wait for, or 0 once the handshake is complete
    * @throws IOException as {@link #handshake} does
    */
   public int handshakeHere() throws IOException {
@@ -221,7 +230,9 @@ public final class TlsTransport implements Transport {
     }
   }
 
-  /** Does what the handshake awaits as {@link Awaited#TASK}: it takes long, on any thread. */
+  /**
+   * Runs the slow computation that {@link Awaited#TASK} requests. May be called from any thread.
+   */
   void compute() {
     ByteBuffer record = toCompute;
     if (record != null) {
@@ -239,7 +250,7 @@ public final class TlsTransport implements Transport {
     }
   }
 
-  /** Who the peer is by its certificate; {@code User:ANONYMOUS} without one. */
+  /** Returns the principal of the peer's certificate, or {@code User:ANONYMOUS} if it has none. */
   public KafkaPrincipal principal(InetAddress peer) {
     return context.principal(engine.getSession(), peer);
   }
@@ -249,7 +260,7 @@ public final class TlsTransport implements Transport {
     return engine.getSession();
   }
 
-  /** All that is to be said now, with one write. */
+  /** Sends all pending handshake messages in one write. */
   private void wrapHandshake() throws IOException {
     ByteBuffer target = packets().toSend().clear();
     while (engine.getHandshakeStatus() == HandshakeStatus.NEED_WRAP
@@ -264,7 +275,7 @@ public final class TlsTransport implements Transport {
     }
   }
 
-  /** Takes one record of the peer; false when more of it has to come. */
+  /** Processes one handshake record from the peer. Returns false if the record is incomplete. */
   private boolean unwrapHandshake() throws IOException {
     ByteBuffer source = receive(TlsBuffers.PACKET_BYTES_MAX);
     if (source == null) {
@@ -307,7 +318,10 @@ public final class TlsTransport implements Transport {
     }
   }
 
-  /** Without a word, which a client that speaks no TLS would take for the size of an answer. */
+  /**
+   * Rejects a peer that does not use TLS. No alert is sent, because the peer would read it as a
+   * response size.
+   */
   private void refuseForeign(ByteBuffer source) throws IOException {
     if (!isBegun && source.remaining() >= Integer.BYTES) {
       if (source.get(0) != HANDSHAKE_RECORD && source.get(0) != ALERT_RECORD) {
@@ -317,7 +331,10 @@ public final class TlsTransport implements Transport {
     }
   }
 
-  /** BoringSSL would wait for the end of such a record, for which there is no room. */
+  /**
+   * Rejects an oversized record. BoringSSL would wait for the rest of it, which does not fit into
+   * the buffer.
+   */
   private void refuseOversized(ByteBuffer source) throws SSLException {
     if (ofNative != null
         && source.remaining() >= RECORD_HEADER_BYTES
@@ -326,14 +343,14 @@ public final class TlsTransport implements Transport {
     }
   }
 
-  /** Tells the peer which alert ended the handshake, if the socket takes it. */
+  /** Sends the alert that ended the handshake, if the socket accepts it. */
   private void sayWhy() throws IOException {
     ByteBuffer target = packets().toSend().clear();
     try {
       engine.closeOutbound();
       while (engine.wrap(EMPTY, target).bytesProduced() > 0) {}
     } catch (SSLException ignored) {
-      // The first one says more.
+      // The original exception is more informative.
     }
     channel.write(target.flip());
   }
@@ -374,7 +391,7 @@ public final class TlsTransport implements Transport {
               }
               case BUFFER_UNDERFLOW -> true;
               case BUFFER_OVERFLOW -> {
-                // BoringSSL takes the record all the same, and keeps what found no room.
+                // BoringSSL consumes the record anyway, and buffers the bytes that did not fit.
                 if (count == 0 || result.bytesConsumed() > 0) {
                   decryptAside(source);
                   count += takeDecrypted(targets);
@@ -382,7 +399,7 @@ public final class TlsTransport implements Transport {
                 yield true;
               }
               case CLOSED -> {
-                // BoringSSL says so once this side has ended, too, and reads on.
+                // BoringSSL also reports CLOSED after this side has closed, but continues to read.
                 isEnded = engine.isInboundDone() || result.bytesConsumed() == 0;
                 yield isEnded;
               }
@@ -394,7 +411,7 @@ public final class TlsTransport implements Transport {
     return count == 0 && isEnded ? -1 : count;
   }
 
-  /** A record that is larger than what is to be read. */
+  /** Decrypts a record that does not fit into the caller's buffers into a temporary buffer. */
   private void decryptAside(ByteBuffer source) throws IOException {
     PooledBuffer aside = pool.acquireUncharged(TlsBuffers.PACKET_BYTES_MAX);
     decrypted = aside;
@@ -419,21 +436,22 @@ public final class TlsTransport implements Transport {
   }
 
   /**
-   * With TLS 1.3 new keys are asked for and given by the way. Anything else is TLS 1.2 beginning
-   * anew: costly for this side only, and of no use to Kafka's clients.
+   * Responds to a TLS 1.3 key update. Any other handshake message is a TLS 1.2 renegotiation, which
+   * is rejected because it is expensive for the server and Kafka clients do not need it.
    */
   private void answerHandshake(HandshakeStatus status) throws IOException {
     if (status == HandshakeStatus.NEED_TASK || status == HandshakeStatus.NEED_UNWRAP) {
-      throw new SSLException("it asked for renegotiation, which is refused");
+      throw new SSLException("it requested TLS renegotiation, which is not supported");
     } else if (status == HandshakeStatus.NEED_WRAP && unsent == null) {
       wrapHandshake();
     }
   }
 
   /**
-   * What was kept and what has come, in the loop's memory; null at the end of the stream.
+   * Returns the retained and newly received bytes in the event loop's buffer, or null at the end of
+   * the stream.
    *
-   * @param roomBytes what can be taken of it once it is decrypted
+   * @param roomBytes the number of decrypted bytes that the caller can accept
    */
   private @Nullable ByteBuffer receive(long roomBytes) throws IOException {
     ByteBuffer source = packets().received().clear();
@@ -455,7 +473,8 @@ public final class TlsTransport implements Transport {
 
   private void keep(ByteBuffer source) {
     if (source.hasRemaining()) {
-      // Outside the budget: the connection may wait for that with the rest of a request.
+      // Do not charge the budget, because the rest of a request that would free memory may be in
+      // these bytes.
       PooledBuffer kept = pool.acquireUncharged(source.remaining());
       kept.bytes.clear().put(source).flip();
       received = kept;
@@ -466,7 +485,7 @@ public final class TlsTransport implements Transport {
     return to - from >= RECORD_HEADER_BYTES && to - from >= recordBytes(bytes, from);
   }
 
-  /** Of the record that begins there, with its header. */
+  /** Returns the size of the record at a position, including its header. */
   private static int recordBytes(ByteBuffer bytes, int from) {
     return RECORD_HEADER_BYTES + Short.toUnsignedInt(bytes.getShort(from + 3));
   }
@@ -511,7 +530,10 @@ public final class TlsTransport implements Transport {
     return count;
   }
 
-  /** One record of several parts, for which Conscrypt would keep a buffer with each connection. */
+  /**
+   * Copies several buffers into one record and encrypts it. Conscrypt would otherwise retain a
+   * buffer per connection for this.
+   */
   private int wrapGathered(ByteBuffer[] sources, int offset, int length, ByteBuffer target)
       throws SSLException {
     ByteBuffer record = buffers.get().plain.clear().limit(TlsBuffers.RECORD_BYTES);
@@ -527,12 +549,12 @@ public final class TlsTransport implements Transport {
 
   private static int consumed(SSLEngineResult wrapped) throws SSLException {
     if (wrapped.getStatus() != SSLEngineResult.Status.OK) {
-      throw new SSLException("the connection takes no more: " + wrapped.getStatus());
+      throw new SSLException("the TLS engine accepts no more data: " + wrapped.getStatus());
     }
     return wrapped.bytesConsumed();
   }
 
-  /** As many bytes as there are, and have room; their number. */
+  /** Copies as many bytes as fit, and returns their number. */
   private static int move(ByteBuffer source, ByteBuffer target) {
     int count = Math.min(target.remaining(), source.remaining());
     target.put(target.position(), source, source.position(), count);
@@ -541,7 +563,7 @@ public final class TlsTransport implements Transport {
     return count;
   }
 
-  /** Reads the file piece by piece, and encrypts each in place of copying it elsewhere first. */
+  /** Reads the file in chunks and encrypts each one without an intermediate copy. */
   @Override
   public long transferFrom(FileChannel file, long positionBytes, long countBytes)
       throws IOException {
@@ -591,7 +613,7 @@ public final class TlsTransport implements Transport {
     return channel.isOpen();
   }
 
-  /** Says to the peer that nothing more comes, if the socket takes it at once. */
+  /** Sends close_notify, if the socket accepts it immediately. */
   public void endOutput() throws IOException {
     engine.closeOutbound();
     if (isBegun && unsent == null) {
@@ -614,8 +636,8 @@ public final class TlsTransport implements Transport {
   }
 
   /**
-   * Gives back the files and native memory of a connection that nobody will {@link #close}. On any
-   * thread.
+   * Frees the file descriptors and native memory of a connection on which {@link #close} will not
+   * be called. May be called from any thread.
    */
   public void freeEngine() {
     Optional.ofNullable(ofNative).ifPresent(NativeEngine::close);

@@ -5,26 +5,29 @@ import java.nio.ByteBuffer;
 import org.apache.kafka.common.network.TransferableChannel;
 
 /**
- * The bytes of one connection, non-blocking. Everything above sees only this: encryption is another
- * implementation. Used on the connection's network thread.
+ * The non-blocking byte stream of one connection, which hides from its callers whether it is
+ * encrypted. It is used on the connection's network thread.
  */
 public interface Transport extends TransferableChannel {
 
-  /** Reads what is there into {@code target}; -1 when the peer has closed. */
+  /**
+   * Reads the available bytes into {@code target}. Returns -1 if the peer has closed the
+   * connection.
+   */
   int read(ByteBuffer target) throws IOException;
 
-  /** Fills {@code first}, then {@code rest}, with what is there; -1 when the peer has closed. */
+  /**
+   * Reads the available bytes into {@code first}, then into {@code rest}. Returns -1 if the peer
+   * has closed the connection.
+   */
   long read(ByteBuffer first, ByteBuffer rest) throws IOException;
 
-  /**
-   * Whether there is something to read that came with what was read before: no selector tells of
-   * it.
-   */
+  /** Returns whether bytes from an earlier read are buffered. A selector does not report them. */
   boolean hasPendingReads();
 
   /**
-   * Sends what writes have taken and the socket has not; true when nothing of it is left. Without
-   * {@link #hasPendingWrites} there is none.
+   * Sends the bytes that earlier writes buffered, and returns true if none remain. There are none
+   * unless {@link #hasPendingWrites} is true.
    */
   boolean flush() throws IOException;
 }

@@ -1,6 +1,6 @@
 /**
- * How bytes go in and out of a connection: pooled memory, frames, what waits to be sent, and the
- * transport below, of which encryption is one kind.
+ * Byte-level I/O of connections: pooled buffers, framing, output queues, and the plaintext and TLS
+ * transports.
  */
 @NullMarked
 package io.milena.wire.transport;

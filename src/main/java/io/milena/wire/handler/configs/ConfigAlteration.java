@@ -23,7 +23,8 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The logic shared by AlterConfigs and IncrementalAlterConfigs: it authorizes, validates and submits the changes, and collects the results.
+ * The logic shared by AlterConfigs and IncrementalAlterConfigs: it authorizes, validates and
+ * submits the changes, and collects the results.
  */
 final class ConfigAlteration {
 
@@ -36,11 +37,12 @@ final class ConfigAlteration {
   }
 
   /**
- * The requested changes to one resource.
- *
- * @param type the {@link ConfigResource.Type} code that the client sent
- * @param refusal the reason why the changes cannot be submitted to the metadata quorum, or an empty string if they can
- */
+   * The requested changes to one resource.
+   *
+   * @param type the {@link ConfigResource.Type} code that the client sent
+   * @param refusal the reason why the changes cannot be submitted to the metadata quorum, or an
+   *     empty string if they can
+   */
   record Item(byte type, String name, List<ConfigChange> changes, String refusal) {
 
     private ConfigChanges toChanges(boolean replaceAll) {
@@ -49,9 +51,7 @@ final class ConfigAlteration {
     }
   }
 
-  /**
- * The result for the item with the same type and name.
- */
+  /** The result for the item with the same type and name. */
   private record Result(byte type, String name, Errors error, String message) {}
 
   /**
@@ -105,8 +105,9 @@ final class ConfigAlteration {
   }
 
   /**
- * Runs the local checks and returns the error, if any. Authorization comes first, so that no file is read for an unauthorized client.
- */
+   * Runs the local checks and returns the error, if any. Authorization comes first, so that no file
+   * is read for an unauthorized client.
+   */
   private CompletionStage<Optional<Result>> refusal(
       RequestContext context, Item item, boolean replaceAll) {
     ConfigResource.Type type = ConfigResource.Type.forId(item.type());
@@ -160,8 +161,9 @@ final class ConfigAlteration {
   }
 
   /**
- * Describes changes for the audit log. Values are shown only for known settings that are not passwords.
- */
+   * Describes changes for the audit log. Values are shown only for known settings that are not
+   * passwords.
+   */
   private static String inWords(ConfigResource resource, List<ConfigChange> changes) {
     return changes.stream()
         .map(change -> {

@@ -6,18 +6,18 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Validates the aspects of a configuration change that only the receiving node can check, such as whether the files it names are usable. The metadata quorum validates everything else.
+ * Validates the aspects of a configuration change that only the receiving node can check, such as
+ * whether the files it names are usable. The metadata quorum validates everything else.
  */
 @FunctionalInterface
 public interface ConfigCheck {
 
-  /**
- * A check that accepts every change.
- */
+  /** A check that accepts every change. */
   ConfigCheck NONE = _ -> CompletableFuture.completedStage(Optional.empty());
 
   /**
- * Returns the error message for the client if the changes must be rejected, otherwise empty. Does not block.
- */
+   * Returns the error message for the client if the changes must be rejected, otherwise empty. Does
+   * not block.
+   */
   CompletionStage<Optional<String>> refusal(ConfigChanges changes);
 }

@@ -8,15 +8,16 @@ import org.apache.kafka.common.resource.Resource;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * Authorizes access to configurations. Topic and group configurations use the ACLs of that resource, and all others use the cluster's.
+ * Authorizes access to configurations. Topic and group configurations use the ACLs of that
+ * resource, and all others use the cluster's.
  */
 final class ConfigRights {
 
   private ConfigRights() {}
 
   /**
- * Returns NONE if the client may perform the operation. Unknown resource types are not checked.
- */
+   * Returns NONE if the client may perform the operation. Unknown resource types are not checked.
+   */
   static Errors check(
       RequestContext context, AclOperation operation, ConfigResource.Type type, String name) {
     return switch (type) {

@@ -33,13 +33,15 @@ import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigSource;
 import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigType;
 
 /**
- * Handles DescribeConfigs, which returns the effective values and their sources for topics, this node, the cluster-wide node defaults and consumer groups (KIP-133, KIP-226, KIP-569).
+ * Handles DescribeConfigs, which returns the effective values and their sources for topics, this
+ * node, the cluster-wide node defaults and consumer groups (KIP-133, KIP-226, KIP-569).
  */
 public final class DescribeConfigsHandler implements ApiHandler {
 
   /**
- * The default values that Kafka returns for a client metrics subscription that does not exist (KIP-714).
- */
+   * The default values that Kafka returns for a client metrics subscription that does not exist
+   * (KIP-714).
+   */
   private static final List<EffectiveConfig> NO_CLIENT_METRICS =
       List.of(
           config("interval.ms", "300000", ConfigSource.DEFAULT_CONFIG, ConfigDef.Type.INT),
@@ -51,10 +53,10 @@ public final class DescribeConfigsHandler implements ApiHandler {
   private final Supplier<Map<String, String>> logLevels;
 
   /**
- * Creates the handler.
- *
- * @param logLevels supplies the levels of this node's loggers, by logger name
- */
+   * Creates the handler.
+   *
+   * @param logLevels supplies the levels of this node's loggers, by logger name
+   */
   public DescribeConfigsHandler(
       MetadataService metadata, NodeIdentity node, Supplier<Map<String, String>> logLevels) {
     this.metadata = metadata;
@@ -118,10 +120,10 @@ public final class DescribeConfigsHandler implements ApiHandler {
   }
 
   /**
- * Returns the effective configuration of a resource.
- *
- * @throws ApiException if the resource does not exist or this node cannot describe it
- */
+   * Returns the effective configuration of a resource.
+   *
+   * @throws ApiException if the resource does not exist or this node cannot describe it
+   */
   private List<EffectiveConfig> describe(MetadataImage image, DescribeConfigsResource resource) {
     String name = resource.resourceName();
     return switch (ConfigResource.Type.forId(resource.resourceType())) {

@@ -18,7 +18,8 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Handles IncrementalAlterConfigs, which sets, deletes, appends to and subtracts from overrides (KIP-339).
+ * Handles IncrementalAlterConfigs, which sets, deletes, appends to and subtracts from overrides
+ * (KIP-339).
  */
 public final class IncrementalAlterConfigsHandler implements ApiHandler {
 

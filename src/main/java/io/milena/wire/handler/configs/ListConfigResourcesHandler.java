@@ -18,7 +18,8 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Handles ListConfigResources, which lists the resources that DescribeConfigs can describe (KIP-1142). Version 0 lists only client metrics subscriptions (KIP-714), of which there are none.
+ * Handles ListConfigResources, which lists the resources that DescribeConfigs can describe
+ * (KIP-1142). Version 0 lists only client metrics subscriptions (KIP-714), of which there are none.
  */
 public final class ListConfigResourcesHandler implements ApiHandler {
 

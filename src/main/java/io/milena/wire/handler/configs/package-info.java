@@ -1,6 +1,4 @@
-/**
- * Handlers for the configuration APIs.
- */
+/** Handlers for the configuration APIs. */
 @NullMarked
 package io.milena.wire.handler.configs;
 

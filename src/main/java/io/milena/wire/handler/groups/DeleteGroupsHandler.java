@@ -21,7 +21,8 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * Handles DeleteGroups, which deletes empty groups (KIP-229). Each group succeeds or fails independently.
+ * Handles DeleteGroups, which deletes empty groups (KIP-229). Each group succeeds or fails
+ * independently.
  */
 public final class DeleteGroupsHandler implements ApiHandler {
 

@@ -19,9 +19,7 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
-/**
- * Handles DescribeGroups, which returns the state, protocol and members of classic groups.
- */
+/** Handles DescribeGroups, which returns the state, protocol and members of classic groups. */
 public final class DescribeGroupsHandler implements ApiHandler {
 
   private final GroupCoordinator coordinator;

@@ -21,7 +21,10 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * Handles FindCoordinator, which returns the coordinator of a group or transactional ID, or of several from version 4 (KIP-699). The first request creates the coordinator's internal topic and waits for it. Share groups are not supported and return INVALID_REQUEST, as in Kafka without a share coordinator.
+ * Handles FindCoordinator, which returns the coordinator of a group or transactional ID, or of
+ * several from version 4 (KIP-699). The first request creates the coordinator's internal topic and
+ * waits for it. Share groups are not supported and return INVALID_REQUEST, as in Kafka without a
+ * share coordinator.
  */
 public final class FindCoordinatorHandler implements ApiHandler {
 
@@ -30,9 +33,7 @@ public final class FindCoordinatorHandler implements ApiHandler {
   private static final byte TRANSACTION = 1;
   private static final int NO_NODE = -1;
 
-  /**
- * The coordinator topics, by key type.
- */
+  /** The coordinator topics, by key type. */
   private final Map<Byte, CoordinatorTopic> topics;
 
   public FindCoordinatorHandler(CoordinatorTopic groups, CoordinatorTopic transactions) {

@@ -5,16 +5,12 @@ import io.milena.metadata.command.MetadataService;
 import io.milena.wire.handler.ApiHandler;
 import java.util.List;
 
-/**
- * Creates the handlers of the group APIs.
- */
+/** Creates the handlers of the group APIs. */
 public final class GroupHandlers {
 
   private GroupHandlers() {}
 
-  /**
- * Returns the handlers of all group APIs except FindCoordinator.
- */
+  /** Returns the handlers of all group APIs except FindCoordinator. */
   public static List<ApiHandler> all(GroupCoordinator coordinator, MetadataService metadata) {
     return List.of(
         new JoinGroupHandler(coordinator),

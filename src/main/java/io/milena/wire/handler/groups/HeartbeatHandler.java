@@ -13,9 +13,7 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
-/**
- * Handles Heartbeat, which renews a member's session and notifies it of a rebalance.
- */
+/** Handles Heartbeat, which renews a member's session and notifies it of a rebalance. */
 public final class HeartbeatHandler implements ApiHandler {
 
   private final GroupCoordinator coordinator;

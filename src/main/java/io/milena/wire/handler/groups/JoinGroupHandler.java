@@ -14,9 +14,7 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
-/**
- * Handles JoinGroup. The response is sent once the group's new generation has formed.
- */
+/** Handles JoinGroup. The response is sent once the group's new generation has formed. */
 public final class JoinGroupHandler implements ApiHandler {
 
   private static final short FIRST_VERSION_WITH_NULL_PROTOCOL = 7;

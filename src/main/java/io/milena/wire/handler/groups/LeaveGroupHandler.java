@@ -17,7 +17,8 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * Handles LeaveGroup, with which a member leaves or, from version 3, an administrator removes several members.
+ * Handles LeaveGroup, with which a member leaves or, from version 3, an administrator removes
+ * several members.
  */
 public final class LeaveGroupHandler implements ApiHandler {
 

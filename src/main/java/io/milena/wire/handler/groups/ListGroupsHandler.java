@@ -19,7 +19,8 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * Handles ListGroups, which lists the groups that this node coordinates, filtered by state and type (KIP-518, KIP-848).
+ * Handles ListGroups, which lists the groups that this node coordinates, filtered by state and type
+ * (KIP-518, KIP-848).
  */
 public final class ListGroupsHandler implements ApiHandler {
 
@@ -66,9 +67,7 @@ public final class ListGroupsHandler implements ApiHandler {
     return CompletableFuture.completedFuture(response.setGroups(groups));
   }
 
-  /**
- * Returns whether a value matches a filter. An empty filter matches everything.
- */
+  /** Returns whether a value matches a filter. An empty filter matches everything. */
   private static boolean matches(Set<String> filter, String value) {
     return filter.isEmpty() || filter.contains(value.toLowerCase(Locale.ROOT));
   }

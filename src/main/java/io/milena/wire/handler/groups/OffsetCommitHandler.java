@@ -11,9 +11,7 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.resource.ResourceType;
 
-/**
- * Handles OffsetCommit. Topics are identified by name or, from version 10, by ID (KIP-848).
- */
+/** Handles OffsetCommit. Topics are identified by name or, from version 10, by ID (KIP-848). */
 public final class OffsetCommitHandler implements ApiHandler {
 
   private static final short FIRST_VERSION_WITH_TOPIC_IDS = 10;

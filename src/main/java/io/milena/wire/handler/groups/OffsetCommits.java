@@ -20,9 +20,7 @@ import org.apache.kafka.common.message.OffsetCommitResponseData.OffsetCommitResp
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
-/**
- * The topic validation and authorization shared by OffsetCommit and TxnOffsetCommit.
- */
+/** The topic validation and authorization shared by OffsetCommit and TxnOffsetCommit. */
 public final class OffsetCommits {
 
   private final MetadataService metadata;
@@ -32,11 +30,11 @@ public final class OffsetCommits {
   }
 
   /**
- * Commits the offsets of the partitions that exist and that the client may read.
- *
- * @param byId whether the client identifies topics by ID (KIP-848)
- * @param coordinator commits the valid offsets; not called if there are none
- */
+   * Commits the offsets of the partitions that exist and that the client may read.
+   *
+   * @param byId whether the client identifies topics by ID (KIP-848)
+   * @param coordinator commits the valid offsets; not called if there are none
+   */
   public CompletionStage<OffsetCommitResponseData> commit(
       RequestContext context,
       OffsetCommitRequestData data,

@@ -24,7 +24,8 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * Handles OffsetDelete, which deletes committed offsets of topics that the group is not subscribed to (KIP-496).
+ * Handles OffsetDelete, which deletes committed offsets of topics that the group is not subscribed
+ * to (KIP-496).
  */
 public final class OffsetDeleteHandler implements ApiHandler {
 

@@ -30,7 +30,8 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * Handles OffsetFetch for one group or, from version 8, several (KIP-709). Topics are identified by name or, from version 10, by ID (KIP-848).
+ * Handles OffsetFetch for one group or, from version 8, several (KIP-709). Topics are identified by
+ * name or, from version 10, by ID (KIP-848).
  */
 public final class OffsetFetchHandler implements ApiHandler {
 
@@ -91,9 +92,7 @@ public final class OffsetFetchHandler implements ApiHandler {
     }
   }
 
-  /**
- * Returns a group's committed offsets for the topics that the client may describe.
- */
+  /** Returns a group's committed offsets for the topics that the client may describe. */
   private CompletionStage<OffsetFetchResponseGroup> fetch(
       RequestContext context, OffsetFetchRequestGroup group, boolean requireStable, boolean byId) {
     GroupRequest.FetchOffsets request = new GroupRequest.FetchOffsets(group, requireStable);
@@ -162,8 +161,9 @@ public final class OffsetFetchHandler implements ApiHandler {
   }
 
   /**
- * Converts a single-group request. From version 2, a null topic list requests all topics; before that, it is treated as empty.
- */
+   * Converts a single-group request. From version 2, a null topic list requests all topics; before
+   * that, it is treated as empty.
+   */
   private static OffsetFetchRequestGroup singleGroup(OffsetFetchRequestData data, short version) {
     OffsetFetchRequestGroup group = new OffsetFetchRequestGroup().setGroupId(data.groupId());
     if (data.topics() == null && version >= FIRST_VERSION_WITH_GROUP_ERROR) {
@@ -184,8 +184,9 @@ public final class OffsetFetchHandler implements ApiHandler {
   }
 
   /**
- * Builds a single-group response. Version 1 has no group-level error, so each requested partition carries it.
- */
+   * Builds a single-group response. Version 1 has no group-level error, so each requested partition
+   * carries it.
+   */
   private static OffsetFetchResponseData ofSingleGroup(
       OffsetFetchRequestData request, OffsetFetchResponseGroup group, short version) {
     OffsetFetchResponseData response = new OffsetFetchResponseData();

@@ -14,7 +14,8 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * Handles SyncGroup, in which the group leader submits the assignment and each member receives its share.
+ * Handles SyncGroup, in which the group leader submits the assignment and each member receives its
+ * share.
  */
 public final class SyncGroupHandler implements ApiHandler {
 

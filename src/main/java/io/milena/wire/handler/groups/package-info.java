@@ -1,6 +1,4 @@
-/**
- * Handlers for the consumer group APIs.
- */
+/** Handlers for the consumer group APIs. */
 @NullMarked
 package io.milena.wire.handler.groups;
 

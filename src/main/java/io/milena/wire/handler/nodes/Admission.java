@@ -13,10 +13,12 @@ import java.util.Optional;
 /**
  * The response of a secured cluster to a node's join request.
  *
- * @param refusal a human-readable reason for rejecting the node, or an empty string if it is admitted
+ * @param refusal a human-readable reason for rejecting the node, or an empty string if it is
+ *     admitted
  * @param authority the private key and certificate of the cluster's CA, in PEM format (RFC 7468)
  * @param trusted the certificates that nodes trust on each other's listeners, in PEM format
- * @param cluster the cluster information, including the cluster secret. A rejected node receives only the reason.
+ * @param cluster the cluster information, including the cluster secret. A rejected node receives
+ *     only the reason.
  */
 public record Admission(
     String refusal, String authority, String trusted, Optional<ClusterInfo> cluster) {
@@ -26,8 +28,9 @@ public record Admission(
   }
 
   /**
- * Encodes this as a version 0 JOIN response: the rejection reason, the CA and the trusted certificates as UTF strings, then the {@link ClusterInfo}.
- */
+   * Encodes this as a version 0 JOIN response: the rejection reason, the CA and the trusted
+   * certificates as UTF strings, then the {@link ClusterInfo}.
+   */
   byte[] encode() {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try (DataOutputStream out = new DataOutputStream(bytes)) {
@@ -44,10 +47,10 @@ public record Admission(
   }
 
   /**
- * Decodes the output of {@link #encode}.
- *
- * @throws IOException if the bytes are malformed
- */
+   * Decodes the output of {@link #encode}.
+   *
+   * @throws IOException if the bytes are malformed
+   */
   public static Admission decode(ByteBuffer body) throws IOException {
     byte[] bytes = new byte[body.remaining()];
     body.get(bytes);

@@ -18,7 +18,8 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 
 /**
- * Handles AlterReplicaLogDirs, which moves local replicas to other log directories (KIP-113). The response only confirms that a move has started; DescribeLogDirs shows its progress.
+ * Handles AlterReplicaLogDirs, which moves local replicas to other log directories (KIP-113). The
+ * response only confirms that a move has started; DescribeLogDirs shows its progress.
  */
 public final class AlterReplicaLogDirsHandler implements ApiHandler {
 

@@ -23,7 +23,9 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ApiVersionsRequest;
 
 /**
- * Handles ApiVersions (KIP-35, KIP-511, KIP-584, KIP-1242). It lists the APIs, versions and features that this node supports, and checks that the client reached the intended cluster and node.
+ * Handles ApiVersions (KIP-35, KIP-511, KIP-584, KIP-1242). It lists the APIs, versions and
+ * features that this node supports, and checks that the client reached the intended cluster and
+ * node.
  */
 public final class ApiVersionsHandler implements ApiHandler {
   private final List<ApiVersion> served;
@@ -32,13 +34,13 @@ public final class ApiVersionsHandler implements ApiHandler {
   private final int nodeId;
 
   /**
- * Creates the handler.
- *
- * @param others the handlers of all other APIs, which are advertised
- * @param features supplies the implemented features; called for each response
- * @param clusterId the ID of this cluster
- * @param nodeId the ID of this node
- */
+   * Creates the handler.
+   *
+   * @param others the handlers of all other APIs, which are advertised
+   * @param features supplies the implemented features; called for each response
+   * @param clusterId the ID of this cluster
+   * @param nodeId the ID of this node
+   */
   public ApiVersionsHandler(
       Collection<? extends ApiHandler> others,
       Supplier<Features> features,
@@ -81,9 +83,7 @@ public final class ApiVersionsHandler implements ApiHandler {
     return CompletableFuture.completedFuture(answer(features.get(), context.apiVersion()));
   }
 
-  /**
- * As in Kafka, the response lists only the versions of ApiVersions itself (KIP-511).
- */
+  /** As in Kafka, the response lists only the versions of ApiVersions itself (KIP-511). */
   @Override
   public ApiMessage answerToUnsupportedVersion() {
     return failure(Errors.UNSUPPORTED_VERSION).setApiKeys(keys(List.of(advertised(this))));
@@ -125,8 +125,9 @@ public final class ApiVersionsHandler implements ApiHandler {
   }
 
   /**
- * Copies the versions, because the collection links its elements and cannot share them between responses.
- */
+   * Copies the versions, because the collection links its elements and cannot share them between
+   * responses.
+   */
   private static ApiVersionCollection keys(List<ApiVersion> versions) {
     ApiVersionCollection keys = new ApiVersionCollection(versions.size());
     versions.forEach(version -> keys.add(version.duplicate()));
@@ -134,8 +135,9 @@ public final class ApiVersionsHandler implements ApiHandler {
   }
 
   /**
- * Returns the advertised version range. Produce is advertised from version 0, which librdkafka requires (KAFKA-18659).
- */
+   * Returns the advertised version range. Produce is advertised from version 0, which librdkafka
+   * requires (KAFKA-18659).
+   */
   private static ApiVersion advertised(ApiHandler handler) {
     short min =
         handler.api() == ApiKeys.PRODUCE
@@ -148,22 +150,22 @@ public final class ApiVersionsHandler implements ApiHandler {
   }
 
   /**
- * The features of the cluster (KIP-584).
- *
- * @param epoch increases with each change, or -1 if unknown
- * @param features the features, by name
- */
+   * The features of the cluster (KIP-584).
+   *
+   * @param epoch increases with each change, or -1 if unknown
+   * @param features the features, by name
+   */
   public record Features(long epoch, List<Feature> features) {
     public static final Features NONE = new Features(-1, List.of());
   }
 
   /**
- * A versioned feature.
- *
- * @param name the feature name, such as {@code group.version}
- * @param minVersion the lowest level that this node supports
- * @param maxVersion the highest level that this node supports, inclusive
- * @param finalizedLevel the cluster's finalized level, or 0 if the feature is disabled
- */
+   * A versioned feature.
+   *
+   * @param name the feature name, such as {@code group.version}
+   * @param minVersion the lowest level that this node supports
+   * @param maxVersion the highest level that this node supports, inclusive
+   * @param finalizedLevel the cluster's finalized level, or 0 if the feature is disabled
+   */
   public record Feature(String name, short minVersion, short maxVersion, short finalizedLevel) {}
 }

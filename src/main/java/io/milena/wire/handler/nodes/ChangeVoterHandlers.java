@@ -22,7 +22,9 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Handles AddRaftVoter and RemoveRaftVoter, which change the voters of the metadata quorum (KIP-853). A node that is not a voter still replicates the metadata log. The endpoints in AddRaftVoter are ignored, because each node registers its own.
+ * Handles AddRaftVoter and RemoveRaftVoter, which change the voters of the metadata quorum
+ * (KIP-853). A node that is not a voter still replicates the metadata log. The endpoints in
+ * AddRaftVoter are ignored, because each node registers its own.
  */
 public final class ChangeVoterHandlers {
 
@@ -32,9 +34,7 @@ public final class ChangeVoterHandlers {
     this.metadata = metadata;
   }
 
-  /**
- * Returns the handlers of both APIs.
- */
+  /** Returns the handlers of both APIs. */
   public static List<ApiHandler> all(MetadataService metadata) {
     ChangeVoterHandlers shared = new ChangeVoterHandlers(metadata);
     return List.of(new Add(shared), new Remove(shared));

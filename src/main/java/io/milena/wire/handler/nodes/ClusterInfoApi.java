@@ -10,7 +10,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Handles CLUSTER_INFO, which gives a joining node the cluster's identity and the addresses of its nodes.
+ * Handles CLUSTER_INFO, which gives a joining node the cluster's identity and the addresses of its
+ * nodes.
  */
 public final class ClusterInfoApi implements PrivateApi {
 
@@ -18,10 +19,11 @@ public final class ClusterInfoApi implements PrivateApi {
   private final String secret;
 
   /**
- * Creates the handler.
- *
- * @param secret the cluster secret to return to every caller, or an empty string if the cluster does not disclose it
- */
+   * Creates the handler.
+   *
+   * @param secret the cluster secret to return to every caller, or an empty string if the cluster
+   *     does not disclose it
+   */
   public ClusterInfoApi(MetadataService metadata, String secret) {
     this.metadata = metadata;
     this.secret = secret;

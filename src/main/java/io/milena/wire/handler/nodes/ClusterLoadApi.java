@@ -11,7 +11,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Handles CLUSTER_LOAD, which reports the load on each node and the leaders that were moved to balance it.
+ * Handles CLUSTER_LOAD, which reports the load on each node and the leaders that were moved to
+ * balance it.
  */
 public final class ClusterLoadApi implements PrivateApi {
 

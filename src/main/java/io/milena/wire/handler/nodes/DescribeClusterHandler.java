@@ -18,7 +18,8 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Handles DescribeCluster, which returns the nodes and the cluster ID (KIP-700). It supports endpoint types (KIP-919) and fenced nodes (KIP-1073).
+ * Handles DescribeCluster, which returns the nodes and the cluster ID (KIP-700). It supports
+ * endpoint types (KIP-919) and fenced nodes (KIP-1073).
  */
 public final class DescribeClusterHandler implements ApiHandler {
 

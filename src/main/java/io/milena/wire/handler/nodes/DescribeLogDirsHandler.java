@@ -26,7 +26,8 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Handles DescribeLogDirs, which returns this node's log directories and the sizes of their replicas (KIP-113, KIP-827).
+ * Handles DescribeLogDirs, which returns this node's log directories and the sizes of their
+ * replicas (KIP-113, KIP-827).
  */
 public final class DescribeLogDirsHandler implements ApiHandler {
 
@@ -80,8 +81,8 @@ public final class DescribeLogDirsHandler implements ApiHandler {
   }
 
   /**
- * Returns the requested replicas that exist on this node. A null topic list requests all of them.
- */
+   * Returns the requested replicas that exist on this node. A null topic list requests all of them.
+   */
   private Collection<? extends Replica> asked(DescribeLogDirsRequestData request) {
     if (request.topics() == null) {
       return replicas.all();

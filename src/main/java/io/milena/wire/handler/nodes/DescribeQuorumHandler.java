@@ -31,7 +31,9 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Handles DescribeQuorum, which returns the leader's view of the metadata quorum's voters and observers and their progress (KIP-595, KIP-836, KIP-853). Kafka's tools address the quorum as the single partition of {@code __cluster_metadata}, and Raft log indexes are reported as its offsets.
+ * Handles DescribeQuorum, which returns the leader's view of the metadata quorum's voters and
+ * observers and their progress (KIP-595, KIP-836, KIP-853). Kafka's tools address the quorum as the
+ * single partition of {@code __cluster_metadata}, and Raft log indexes are reported as its offsets.
  */
 public final class DescribeQuorumHandler implements ApiHandler {
 
@@ -43,10 +45,10 @@ public final class DescribeQuorumHandler implements ApiHandler {
   private final Clock clock;
 
   /**
- * Creates the handler.
- *
- * @param status queries the metadata leader for its status
- */
+   * Creates the handler.
+   *
+   * @param status queries the metadata leader for its status
+   */
   public DescribeQuorumHandler(
       MetadataService metadata, Supplier<CompletionStage<LeaderStatus>> status, Clock clock) {
     this.metadata = metadata;

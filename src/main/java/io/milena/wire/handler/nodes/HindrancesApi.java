@@ -17,7 +17,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Handles HINDRANCES, which reports why replicas on this node are stalled. Published replica views show which high watermarks are stalled, and only those leaders are queried for the followers that they are waiting for.
+ * Handles HINDRANCES, which reports why replicas on this node are stalled. Published replica views
+ * show which high watermarks are stalled, and only those leaders are queried for the followers that
+ * they are waiting for.
  */
 public final class HindrancesApi implements PrivateApi {
 
@@ -25,8 +27,9 @@ public final class HindrancesApi implements PrivateApi {
   public static final short VERSION = 0;
 
   /**
- * A high watermark below the log end offset counts as stalled if it does not advance within this time.
- */
+   * A high watermark below the log end offset counts as stalled if it does not advance within this
+   * time.
+   */
   private static final long STANDS_STILL_MS = 500;
 
   private final int nodeId;

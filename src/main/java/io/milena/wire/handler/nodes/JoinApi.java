@@ -26,16 +26,20 @@ import java.util.function.Function;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Handles JOIN, which admits a node that presents a {@link JoinToken} to a secured cluster and gives it the credentials that all nodes share. A token can be used once. The request contains the token's ID and secret as UTF strings.
+ * Handles JOIN, which admits a node that presents a {@link JoinToken} to a secured cluster and
+ * gives it the credentials that all nodes share. A token can be used once. The request contains the
+ * token's ID and secret as UTF strings.
  */
 public final class JoinApi implements PrivateApi {
 
   private static final String REFUSAL =
-      "the token has already been used, has expired, or belongs to another cluster: create a new one with 'bin/milena token' on a node of the cluster";
+      "the token has already been used, has expired, or belongs to another cluster: create a new"
+          + " one with 'bin/milena token' on a node of the cluster";
 
   /**
- * Rejections are logged at most once per interval, so that unauthenticated clients cannot flood the log.
- */
+   * Rejections are logged at most once per interval, so that unauthenticated clients cannot flood
+   * the log.
+   */
   private static final long LINE_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private final MetadataService metadata;
@@ -46,11 +50,12 @@ public final class JoinApi implements PrivateApi {
   private final AtomicLong nextLineNanos;
 
   /**
- * Creates the handler.
- *
- * @param admission builds the response for an admitted node by adding credentials to the node addresses; it reads files
- * @param files the executor for that function
- */
+   * Creates the handler.
+   *
+   * @param admission builds the response for an admitted node by adding credentials to the node
+   *     addresses; it reads files
+   * @param files the executor for that function
+   */
   public JoinApi(
       MetadataService metadata,
       TokenSecret tokens,

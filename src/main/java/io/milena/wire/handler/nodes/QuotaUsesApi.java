@@ -11,9 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 
-/**
- * Handles QUOTA_USES, which lists the clients with the highest quota utilization on this node.
- */
+/** Handles QUOTA_USES, which lists the clients with the highest quota utilization on this node. */
 public final class QuotaUsesApi implements PrivateApi {
 
   /** The only version. */

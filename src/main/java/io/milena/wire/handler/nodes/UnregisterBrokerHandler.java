@@ -13,9 +13,7 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
-/**
- * Handles UnregisterBroker, which removes the registration of a decommissioned node (KIP-500).
- */
+/** Handles UnregisterBroker, which removes the registration of a decommissioned node (KIP-500). */
 public final class UnregisterBrokerHandler implements ApiHandler {
 
   private final MetadataService metadata;

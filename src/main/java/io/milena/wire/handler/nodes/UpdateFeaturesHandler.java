@@ -25,7 +25,8 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Handles UpdateFeatures, which changes the cluster's finalized feature levels (KIP-584, KIP-778). Either all updates in a request are applied or none.
+ * Handles UpdateFeatures, which changes the cluster's finalized feature levels (KIP-584, KIP-778).
+ * Either all updates in a request are applied or none.
  */
 public final class UpdateFeaturesHandler implements ApiHandler {
 
@@ -37,9 +38,7 @@ public final class UpdateFeaturesHandler implements ApiHandler {
     this.metadata = metadata;
   }
 
-  /**
- * Returns the features of an image in the form that ApiVersions reports.
- */
+  /** Returns the features of an image in the form that ApiVersions reports. */
   public static ApiVersionsHandler.Features featuresOf(MetadataImage image) {
     return new ApiVersionsHandler.Features(
         image.appliedIndex(),
@@ -102,9 +101,7 @@ public final class UpdateFeaturesHandler implements ApiHandler {
         () -> refusal(Errors.REQUEST_TIMED_OUT, Stages.TIMED_OUT));
   }
 
-  /**
- * Returns whether an update permits a downgrade, or empty if its upgrade type is unknown.
- */
+  /** Returns whether an update permits a downgrade, or empty if its upgrade type is unknown. */
   private static Optional<Boolean> mayDowngrade(short version, FeatureUpdateKey update) {
     if (version < FIRST_VERSION_WITH_UPGRADE_TYPE) {
       return Optional.of(update.allowDowngrade());
@@ -128,7 +125,9 @@ public final class UpdateFeaturesHandler implements ApiHandler {
         response
             .setErrorCode(result.error().code())
             .setErrorMessage(
-                "No features were changed, because the update of " + result.key() + " was rejected: "
+                "No features were changed, because the update of "
+                    + result.key()
+                    + " was rejected: "
                     + result.message());
       }
       if (context.apiVersion() < 2) {

@@ -12,17 +12,18 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.UnaryOperator;
 
 /**
- * Handles WHEREABOUTS, with which nodes exchange their identities and addresses. It is also served during startup.
+ * Handles WHEREABOUTS, with which nodes exchange their identities and addresses. It is also served
+ * during startup.
  */
 public final class WhereaboutsApi implements PrivateApi {
 
   private final UnaryOperator<Whereabouts> answer;
 
   /**
- * Creates the handler.
- *
- * @param answer records the caller's identity and returns this node's; must not block
- */
+   * Creates the handler.
+   *
+   * @param answer records the caller's identity and returns this node's; must not block
+   */
   public WhereaboutsApi(UnaryOperator<Whereabouts> answer) {
     this.answer = answer;
   }
@@ -59,7 +60,8 @@ public final class WhereaboutsApi implements PrivateApi {
       return CompletableFuture.completedStage(
           PrivateAnswer.of(answer.apply(Whereabouts.decode(body)).encode()));
     } catch (IOException notThat) {
-      throw new MalformedFrameException("the request does not identify its sender: " + notThat.getMessage());
+      throw new MalformedFrameException(
+          "the request does not identify its sender: " + notThat.getMessage());
     }
   }
 }

@@ -25,9 +25,7 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
-/**
- * Handles DeleteRecords, which advances the log start offset of partitions.
- */
+/** Handles DeleteRecords, which advances the log start offset of partitions. */
 public final class DeleteRecordsHandler implements ApiHandler {
 
   private static final long NO_OFFSET = -1;

@@ -28,7 +28,8 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * Handles DescribeProducers, which lists the active producers of a partition (KIP-664). The local replica is used whether or not it is the leader.
+ * Handles DescribeProducers, which lists the active producers of a partition (KIP-664). The local
+ * replica is used whether or not it is the leader.
  */
 public final class DescribeProducersHandler implements ApiHandler {
 

@@ -21,7 +21,8 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Handles Fetch. It resolves the fetch session (KIP-227) to the partitions to read, and delegates reading and waiting to a {@link FetchRead}.
+ * Handles Fetch. It resolves the fetch session (KIP-227) to the partitions to read, and delegates
+ * reading and waiting to a {@link FetchRead}.
  */
 public final class FetchHandler implements ApiHandler {
 
@@ -33,11 +34,12 @@ public final class FetchHandler implements ApiHandler {
   private final ClosestReplica closest;
 
   /**
- * Creates the handler.
- *
- * @param maxBytes the node's {@code fetch.max.bytes}. A response exceeds it only if a single batch is larger.
- * @param closest selects the preferred read replica of a consumer
- */
+   * Creates the handler.
+   *
+   * @param maxBytes the node's {@code fetch.max.bytes}. A response exceeds it only if a single
+   *     batch is larger.
+   * @param closest selects the preferred read replica of a consumer
+   */
   public FetchHandler(
       LeaderLookup lookup, FetchSessions sessions, int maxBytes, ClosestReplica closest) {
     this.lookup = lookup;
@@ -152,8 +154,9 @@ public final class FetchHandler implements ApiHandler {
   }
 
   /**
- * Resolves topic IDs again, because a topic may have become known or been deleted since the last request.
- */
+   * Resolves topic IDs again, because a topic may have become known or been deleted since the last
+   * request.
+   */
   private void resolveNames(FetchSession session) {
     MetadataImage image = lookup.image();
     for (FetchPartitionState state : session.partitions.values()) {

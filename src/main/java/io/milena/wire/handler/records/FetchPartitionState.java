@@ -5,13 +5,15 @@ import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The fetch position of one partition and the values last sent to the client. In an incremental fetch session it outlives the request (KIP-227). It is guarded by the session's monitor.
+ * The fetch position of one partition and the values last sent to the client. In an incremental
+ * fetch session it outlives the request (KIP-227). It is guarded by the session's monitor.
  */
 final class FetchPartitionState {
 
   /**
- * Identifies a partition in a session, by topic ID if the client uses IDs and otherwise by topic name.
- */
+   * Identifies a partition in a session, by topic ID if the client uses IDs and otherwise by topic
+   * name.
+   */
   record Key(Uuid topicId, String topic, int partition) {}
 
   final Key key;
@@ -25,8 +27,9 @@ final class FetchPartitionState {
   int lastFetchedEpoch;
 
   /**
- * The last value sent to the client, or -1 before the first response. Only changes are sent again.
- */
+   * The last value sent to the client, or -1 before the first response. Only changes are sent
+   * again.
+   */
   long toldHighWatermark = -1;
 
   long toldLogStartOffset = -1;
@@ -37,7 +40,7 @@ final class FetchPartitionState {
     this.topic = topic;
   }
 
-  /** Takes over what the client asks for now. */
+  /** Updates the fetch parameters from a request. */
   void update(FetchPartition request) {
     fetchOffset = request.fetchOffset();
     maxBytes = request.partitionMaxBytes();

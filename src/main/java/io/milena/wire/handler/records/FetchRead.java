@@ -46,9 +46,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One Fetch request being answered: reads published views, without asking an actor, and waits for
- * {@code min.bytes} only when it must. While it waits it holds a listener on each of its replicas
- * and one timer. It waits on the connection's network thread, and reads the logs in a disk task.
+ * The execution of one Fetch request. It reads published replica views without querying an actor,
+ * and waits for {@code min.bytes} only if necessary. While waiting, it holds one timer and a
+ * listener on each of its replicas. It waits on the connection's network thread, and reads the logs
+ * in a disk task.
  */
 final class FetchRead implements Runnable {
 
@@ -78,14 +79,13 @@ final class FetchRead implements Runnable {
   /** Set when the wait has ended. All other fields then belong to the disk task. */
   private boolean isReading;
 
-  /**
- * Whether the last check stopped at a partition that has an error.
- */
+  /** Whether the last check stopped at a partition that has an error. */
   private boolean refuses;
 
   /**
- * The most recently authorized topic. It is cached because a topic's partitions are usually adjacent.
- */
+   * The most recently authorized topic. It is cached because a topic's partitions are usually
+   * adjacent.
+   */
   private @Nullable String checkedTopic;
 
   private Errors refusal = Errors.NONE;
@@ -162,9 +162,7 @@ final class FetchRead implements Runnable {
     }
   }
 
-  /**
- * Checks the partitions again after an append or the timeout. Runs on the network thread.
- */
+  /** Checks the partitions again after an append or the timeout. Runs on the network thread. */
   @Override
   public void run() {
     woken.set(false);
@@ -214,8 +212,9 @@ final class FetchRead implements Runnable {
   }
 
   /**
- * Returns whether the response can be sent now, because enough bytes are available or a partition has an error, a preferred read replica or a diverging epoch to report.
- */
+   * Returns whether the response can be sent now, because enough bytes are available or a partition
+   * has an error, a preferred read replica or a diverging epoch to report.
+   */
   private boolean enough() {
     synchronized (monitor()) {
       refuses = false;
@@ -314,8 +313,9 @@ final class FetchRead implements Runnable {
   }
 
   /**
- * Moves the partitions that returned records to the end, so that full responses do not starve the others.
- */
+   * Moves the partitions that returned records to the end, so that full responses do not starve the
+   * others.
+   */
   private static void rotate(FetchSession session, List<FetchPartitionState> served) {
     if (served.size() == session.partitions.size()) {
       return;
@@ -435,8 +435,9 @@ final class FetchRead implements Runnable {
   }
 
   /**
- * Maps KAFKA_STORAGE_ERROR, which old clients treat as fatal, to an error that makes them refresh their metadata.
- */
+   * Maps KAFKA_STORAGE_ERROR, which old clients treat as fatal, to an error that makes them refresh
+   * their metadata.
+   */
   private Errors known(Errors error) {
     return error == Errors.KAFKA_STORAGE_ERROR
             && context.apiVersion() < FIRST_VERSION_WITH_STORAGE_ERROR
@@ -495,9 +496,7 @@ final class FetchRead implements Runnable {
     return Errors.NONE;
   }
 
-  /**
- * Authorizes the fetch. A request with a replica ID requires CLUSTER_ACTION instead of READ.
- */
+  /** Authorizes the fetch. A request with a replica ID requires CLUSTER_ACTION instead of READ. */
   private Errors checkRights(String topic) {
     if (FetchRequest.isConsumer(FetchRequest.replicaId(request))) {
       return context.check(AclOperation.READ, ResourceType.TOPIC, topic);
@@ -508,9 +507,7 @@ final class FetchRead implements Runnable {
         : Errors.TOPIC_AUTHORIZATION_FAILED;
   }
 
-  /**
- * Returns the consumer's preferred read replica, if any. Only the leader selects one.
- */
+  /** Returns the consumer's preferred read replica, if any. Only the leader selects one. */
   private OptionalInt closer(FetchPartitionState state, ReplicaView view) {
     if (context.apiVersion() < FIRST_VERSION_WITH_CLOSEST_REPLICA
         || state.topic == null
@@ -524,8 +521,10 @@ final class FetchRead implements Runnable {
   }
 
   /**
- * Returns whether the fetcher's log has diverged from this log, judging by where its last fetched epoch ends here (KIP-595). Only the leader can detect this, because a follower may just be lagging.
- */
+   * Returns whether the fetcher's log has diverged from this log, judging by where its last fetched
+   * epoch ends here (KIP-595). Only the leader can detect this, because a follower may just be
+   * lagging.
+   */
   private boolean diverges(FetchPartitionState state, ReplicaView view) {
     if (context.apiVersion() < FIRST_VERSION_WITH_LAST_FETCHED_EPOCH
         || state.lastFetchedEpoch < 0
@@ -538,8 +537,10 @@ final class FetchRead implements Runnable {
   }
 
   /**
- * Returns the high watermark or last stable offset to report to a consumer. A new leader's value can be lower than its predecessor's (KIP-207). In that case it is reported as unknown, so that consumers never see the high watermark decrease.
- */
+   * Returns the high watermark or last stable offset to report to a consumer. A new leader's value
+   * can be lower than its predecessor's (KIP-207). In that case it is reported as unknown, so that
+   * consumers never see the high watermark decrease.
+   */
   private static long told(ReplicaView view, long offset) {
     boolean current =
         view.highWatermark() == view.log().logEndOffset() || view.isHighWatermarkCurrent();

@@ -3,7 +3,9 @@ package io.milena.wire.handler.records;
 import java.util.SequencedMap;
 
 /**
- * An incremental fetch session (KIP-227). It caches the partitions that a client reads, so that requests and responses contain only changes. It is used by one request at a time and is guarded by its own monitor.
+ * An incremental fetch session (KIP-227). It caches the partitions that a client reads, so that
+ * requests and responses contain only changes. It is used by one request at a time and is guarded
+ * by its own monitor.
  */
 final class FetchSession {
 
@@ -34,9 +36,7 @@ final class FetchSession {
     this.lastUsedNanos = nowNanos;
   }
 
-  /**
- * Advances the epoch. It wraps around to 1, because 0 and -1 are reserved.
- */
+  /** Advances the epoch. It wraps around to 1, because 0 and -1 are reserved. */
   void advanceEpoch() {
     nextEpoch = nextEpoch == Integer.MAX_VALUE ? 1 : nextEpoch + 1;
   }

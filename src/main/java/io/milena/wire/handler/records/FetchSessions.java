@@ -9,7 +9,9 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The node's cache of incremental fetch sessions. If the cache is full, a session that has been idle for two minutes is evicted. If there is none, the client falls back to full fetch requests, as KIP-227 specifies.
+ * The node's cache of incremental fetch sessions. If the cache is full, a session that has been
+ * idle for two minutes is evicted. If there is none, the client falls back to full fetch requests,
+ * as KIP-227 specifies.
  */
 public final class FetchSessions {
 
@@ -30,9 +32,7 @@ public final class FetchSessions {
     this.random = random;
   }
 
-  /**
- * Creates a session with these partitions, or returns null if the cache is full.
- */
+  /** Creates a session with these partitions, or returns null if the cache is full. */
   synchronized @Nullable FetchSession create(
       boolean usesTopicIds, SequencedMap<FetchPartitionState.Key, FetchPartitionState> partitions) {
     long now = clock.monotonicNanos();
@@ -58,9 +58,7 @@ public final class FetchSessions {
     return false;
   }
 
-  /**
- * Returns the session with this ID, or null.
- */
+  /** Returns the session with this ID, or null. */
   synchronized @Nullable FetchSession find(int id) {
     FetchSession session = sessions.get(id);
     if (session != null) {
@@ -69,16 +67,12 @@ public final class FetchSessions {
     return session;
   }
 
-  /**
- * Removes a session if it exists.
- */
+  /** Removes a session if it exists. */
   synchronized void remove(int id) {
     sessions.remove(id);
   }
 
-  /**
- * Returns the number of sessions.
- */
+  /** Returns the number of sessions. */
   public synchronized int size() {
     return sessions.size();
   }

@@ -30,7 +30,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Handles ListOffsets, which looks up the earliest offset, the latest offset, the offset with the largest timestamp, or the first offset at or after a timestamp.
+ * Handles ListOffsets, which looks up the earliest offset, the latest offset, the offset with the
+ * largest timestamp, or the first offset at or after a timestamp.
  */
 public final class ListOffsetsHandler implements ApiHandler {
 
@@ -212,8 +213,9 @@ public final class ListOffsetsHandler implements ApiHandler {
   }
 
   /**
- * Returns the error for a new leader whose high watermark may still be below its predecessor's (KIP-207).
- */
+   * Returns the error for a new leader whose high watermark may still be below its predecessor's
+   * (KIP-207).
+   */
   private static Errors notAvailable(short version) {
     return version >= FIRST_VERSION_WITH_OFFSET_NOT_AVAILABLE
         ? Errors.OFFSET_NOT_AVAILABLE

@@ -21,7 +21,8 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * Handles OffsetForLeaderEpoch, which returns the end offset of an epoch in the leader's log so that a fetcher can detect log divergence.
+ * Handles OffsetForLeaderEpoch, which returns the end offset of an epoch in the leader's log so
+ * that a fetcher can detect log divergence.
  */
 public final class OffsetForLeaderEpochHandler implements ApiHandler {
 

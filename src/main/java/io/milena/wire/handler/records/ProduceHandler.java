@@ -40,7 +40,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Handles Produce. It passes each partition's batches unchanged to the leader replica, and responds when every partition has a result. From version 10, a client that contacted the wrong node receives the current leader (KIP-951).
+ * Handles Produce. It passes each partition's batches unchanged to the leader replica, and responds
+ * when every partition has a result. From version 10, a client that contacted the wrong node
+ * receives the current leader (KIP-951).
  */
 public final class ProduceHandler implements ApiHandler {
 
@@ -50,9 +52,7 @@ public final class ProduceHandler implements ApiHandler {
   private static final short FIRST_VERSION_WITH_ZSTD = 7;
   private static final int UNKNOWN_OFFSET = -1;
 
-  /**
- * The ID of the zstd codec in a batch's attributes.
- */
+  /** The ID of the zstd codec in a batch's attributes. */
   private static final int ZSTD = 4;
 
   private static final short FIRST_VERSION_THAT_ADDS_PARTITIONS = 12;
@@ -65,11 +65,11 @@ public final class ProduceHandler implements ApiHandler {
       new ProducerLines<>(Comparator.comparingInt(Append::baseSequence));
 
   /**
- * Creates the handler.
- *
- * @param gate verifies a transaction before its first write to a partition
- * @param inspector validates batches before they are appended, or null if there is no validation
- */
+   * Creates the handler.
+   *
+   * @param gate verifies a transaction before its first write to a partition
+   * @param inspector validates batches before they are appended, or null if there is no validation
+   */
   public ProduceHandler(
       LeaderLookup lookup, TransactionGate gate, @Nullable BatchInspector inspector) {
     this.lookup = lookup;
@@ -165,7 +165,9 @@ public final class ProduceHandler implements ApiHandler {
       response
           .setErrorCode(Errors.UNSUPPORTED_COMPRESSION_TYPE.code())
           .setErrorMessage(
-              "zstd compression requires Produce version " + FIRST_VERSION_WITH_ZSTD + " or later: upgrade the client");
+              "zstd compression requires Produce version "
+                  + FIRST_VERSION_WITH_ZSTD
+                  + " or later: upgrade the client");
       return;
     }
     Replica replica = lookup.find(topic, partition.index());
@@ -194,8 +196,9 @@ public final class ProduceHandler implements ApiHandler {
   }
 
   /**
- * The pending append of one partition's batches. {@link #run} is called once they are written and only await replication.
- */
+   * The pending append of one partition's batches. {@link #run} is called once they are written and
+   * only await replication.
+   */
   private final class Append implements Runnable, BiConsumer<AppendOutcome, Throwable> {
     private final RequestContext context;
     private final ProduceRequestData request;
@@ -207,9 +210,7 @@ public final class ProduceHandler implements ApiHandler {
     private boolean written;
     private AppendOutcome.@Nullable Rejected refusal;
 
-    /**
- * The key of the verification queue that holds this append, or null if it is not queued.
- */
+    /** The key of the verification queue that holds this append, or null if it is not queued. */
     private ProducerLines.@Nullable Place place;
 
     Append(
@@ -230,8 +231,9 @@ public final class ProduceHandler implements ApiHandler {
     }
 
     /**
- * Continues after validation. A rejected batch is still passed to the log, which holds its producer's state.
- */
+     * Continues after validation. A rejected batch is still passed to the log, which holds its
+     * producer's state.
+     */
     void inspected(AppendOutcome.@Nullable Rejected why) {
       refusal = why;
       if (lines.isEmpty() || !joinsLine()) {
@@ -263,8 +265,9 @@ public final class ProduceHandler implements ApiHandler {
     }
 
     /**
- * Queues this append if earlier batches of its producer await verification, and returns whether it was queued.
- */
+     * Queues this append if earlier batches of its producer await verification, and returns whether
+     * it was queued.
+     */
     boolean joinsLine() {
       if (request.transactionalId() == null || records.sizeInBytes() < BatchLayout.HEADER_BYTES) {
         return false;
@@ -278,9 +281,7 @@ public final class ProduceHandler implements ApiHandler {
       return false;
     }
 
-    /**
- * Leaves the verification queue and starts the next queued append.
- */
+    /** Leaves the verification queue and starts the next queued append. */
     private void leaveLine() {
       ProducerLines.Place left = place;
       if (left != null) {
@@ -293,8 +294,9 @@ public final class ProduceHandler implements ApiHandler {
     }
 
     /**
- * Verifies with the coordinator that the producer's transaction may begin in this partition, then retries the append.
- */
+     * Verifies with the coordinator that the producer's transaction may begin in this partition,
+     * then retries the append.
+     */
     private void enter(long verification) {
       String transactionalId = request.transactionalId();
       if (transactionalId == null) {
@@ -324,9 +326,7 @@ public final class ProduceHandler implements ApiHandler {
           });
     }
 
-    /**
- * Fails the append with the verification error, translated for the client's version.
- */
+    /** Fails the append with the verification error, translated for the client's version. */
     private void refuse(Errors error) {
       accept(toClient(error, context.apiVersion()), null);
     }
@@ -366,7 +366,8 @@ public final class ProduceHandler implements ApiHandler {
           }
         }
       } catch (RuntimeException broken) {
-        LOG.error("Failed to build the Produce response for {}-{}", topic, response.index(), broken);
+        LOG.error(
+            "Failed to build the Produce response for {}-{}", topic, response.index(), broken);
         response.setErrorCode(Errors.UNKNOWN_SERVER_ERROR.code());
       } finally {
         answer.oneLessPending();
@@ -396,12 +397,14 @@ public final class ProduceHandler implements ApiHandler {
   }
 
   /**
- * Returns NOT_ENOUGH_REPLICAS, which makes every client retry the batch without looking for another leader.
- */
+   * Returns NOT_ENOUGH_REPLICAS, which makes every client retry the batch without looking for
+   * another leader.
+   */
   private static AppendOutcome askAgain(Errors error) {
     return new AppendOutcome.Rejected(
         Errors.NOT_ENOUGH_REPLICAS,
-        "Unable to verify with the transaction coordinator that the partition is part of the producer's transaction: "
+        "Unable to verify with the transaction coordinator that the partition is part of the"
+            + " producer's transaction: "
             + error);
   }
 
@@ -418,8 +421,9 @@ public final class ProduceHandler implements ApiHandler {
   }
 
   /**
- * Returns the attributes of the only permitted batch, or 0 if the header is incomplete, in which case the log rejects it.
- */
+   * Returns the attributes of the only permitted batch, or 0 if the header is incomplete, in which
+   * case the log rejects it.
+   */
   private static int attributes(MemoryRecords records) {
     ByteBuffer bytes = records.buffer();
     return bytes.remaining() < BatchLayout.HEADER_BYTES
@@ -445,7 +449,8 @@ public final class ProduceHandler implements ApiHandler {
               .setBaseOffset(baseOffset)
               .setLogAppendTimeMs(logAppendTimeMs)
               .setLogStartOffset(replica.view().log().logStartOffset());
-      case AppendOutcome.Unverified _ -> throw new IllegalStateException("An unverified append is not a final outcome");
+      case AppendOutcome.Unverified _ ->
+          throw new IllegalStateException("An unverified append is not a final outcome");
       case AppendOutcome.Rejected rejected -> {
         fillError(context, topic, response, rejected.error(), rejected.message(), answer);
         if (!rejected.records().isEmpty()) {
@@ -500,9 +505,7 @@ public final class ProduceHandler implements ApiHandler {
     return image != null && image.internal();
   }
 
-  /**
- * Collects the per-partition results. The last result completes the response.
- */
+  /** Collects the per-partition results. The last result completes the response. */
   private final class Answer {
     private final RequestContext context;
     private final short acks;
@@ -512,8 +515,9 @@ public final class ProduceHandler implements ApiHandler {
     private final AtomicInteger pending = new AtomicInteger(1);
 
     /**
- * The number of partitions that still need the request's bytes, plus one while more may be added.
- */
+     * The number of partitions that still need the request's bytes, plus one while more may be
+     * added.
+     */
     private final AtomicInteger unwritten = new AtomicInteger(1);
 
     Answer(RequestContext context, short acks) {
@@ -522,8 +526,9 @@ public final class ProduceHandler implements ApiHandler {
     }
 
     /**
- * Adds a topic to the response. The name is set for log messages even if the client sent only an ID.
- */
+     * Adds a topic to the response. The name is set for log messages even if the client sent only
+     * an ID.
+     */
     TopicProduceResponse addTopic(TopicProduceData topic, @Nullable String name) {
       String told = name == null ? topic.topicId().toString() : name;
       if (!response.responses().isEmpty()) {

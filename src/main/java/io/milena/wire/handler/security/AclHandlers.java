@@ -40,16 +40,16 @@ import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourceType;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Handles DescribeAcls, CreateAcls and DeleteAcls (KIP-140).
- */
+/** Handles DescribeAcls, CreateAcls and DeleteAcls (KIP-140). */
 public final class AclHandlers {
 
   /**
- * The message for SECURITY_DISABLED. MirrorMaker 2 and other tools take that error to mean that there are no ACLs, and treat any other error as a failure.
- */
+   * The message for SECURITY_DISABLED. MirrorMaker 2 and other tools take that error to mean that
+   * there are no ACLs, and treat any other error as a failure.
+   */
   private static final String NO_AUTHORIZER =
-      "No authorizer is configured, so all operations are allowed: set authorizer.class.name to enable ACLs";
+      "No authorizer is configured, so all operations are allowed: set authorizer.class.name to"
+          + " enable ACLs";
 
   private final MetadataService metadata;
 
@@ -57,9 +57,7 @@ public final class AclHandlers {
     this.metadata = metadata;
   }
 
-  /**
- * Returns the handlers of all three APIs.
- */
+  /** Returns the handlers of all three APIs. */
   public static List<ApiHandler> all(MetadataService metadata) {
     AclHandlers shared = new AclHandlers(metadata);
     return List.of(
@@ -93,8 +91,7 @@ public final class AclHandlers {
                 request.permissionType())
             .toKafka();
     if (filter.isUnknown()) {
-      return refused(
-          Errors.INVALID_REQUEST, "The filter contains unknown elements: " + filter);
+      return refused(Errors.INVALID_REQUEST, "The filter contains unknown elements: " + filter);
     }
     if (context.authorizer() instanceof PluginAuthorizer plugin) {
       return plugin

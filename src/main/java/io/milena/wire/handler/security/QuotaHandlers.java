@@ -39,9 +39,7 @@ import org.apache.kafka.common.message.DescribeClientQuotasResponseData.ValueDat
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 
-/**
- * Handles DescribeClientQuotas and AlterClientQuotas (KIP-546).
- */
+/** Handles DescribeClientQuotas and AlterClientQuotas (KIP-546). */
 public final class QuotaHandlers {
 
   private static final Set<String> ENTITY_TYPES = Set.of(USER, CLIENT_ID, IP);
@@ -55,9 +53,7 @@ public final class QuotaHandlers {
     this.metadata = metadata;
   }
 
-  /**
- * Returns the handlers of both APIs.
- */
+  /** Returns the handlers of both APIs. */
   public static List<ApiHandler> all(MetadataService metadata) {
     QuotaHandlers shared = new QuotaHandlers(metadata);
     return List.of(
@@ -106,7 +102,9 @@ public final class QuotaHandlers {
       }
       if ((component.match() != null) != (component.matchType() == MATCH_EXACT)) {
         throw new InvalidRequestException(
-            "A name is required for match type " + MATCH_EXACT + " and not allowed for other match types");
+            "A name is required for match type "
+                + MATCH_EXACT
+                + " and not allowed for other match types");
       }
     }
     if (seen.contains(IP) && seen.size() > 1) {
@@ -137,8 +135,9 @@ public final class QuotaHandlers {
   }
 
   /**
- * Describes changes for the audit log, for example {@code default client-id, user ana: producer_byte_rate 1024.0, request_percentage none}.
- */
+   * Describes changes for the audit log, for example {@code default client-id, user ana:
+   * producer_byte_rate 1024.0, request_percentage none}.
+   */
   static String inWords(QuotaChanges changes) {
     return changes.entity().names().entrySet().stream()
             .map(it ->

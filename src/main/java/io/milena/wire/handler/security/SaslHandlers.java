@@ -15,15 +15,14 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Handles SaslHandshake (KIP-43) and SaslAuthenticate (KIP-152, KIP-368). Every listener advertises them, because clients expect them. A listener without SASL responds with ILLEGAL_SASL_STATE.
+ * Handles SaslHandshake (KIP-43) and SaslAuthenticate (KIP-152, KIP-368). Every listener advertises
+ * them, because clients expect them. A listener without SASL responds with ILLEGAL_SASL_STATE.
  */
 public final class SaslHandlers {
 
   private SaslHandlers() {}
 
-  /**
- * Returns the handlers of both APIs.
- */
+  /** Returns the handlers of both APIs. */
   public static List<ApiHandler> all() {
     return List.of(new Handshake(), new Authenticate());
   }

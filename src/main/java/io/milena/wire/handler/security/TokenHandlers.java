@@ -34,13 +34,12 @@ import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.apache.kafka.common.security.token.delegation.TokenInformation;
 
 /**
- * Handles CreateDelegationToken, RenewDelegationToken, ExpireDelegationToken and DescribeDelegationToken (KIP-48, KIP-373).
+ * Handles CreateDelegationToken, RenewDelegationToken, ExpireDelegationToken and
+ * DescribeDelegationToken (KIP-48, KIP-373).
  */
 public final class TokenHandlers {
 
-  /**
- * The timestamp in the response to a client that may not make token requests.
- */
+  /** The timestamp in the response to a client that may not make token requests. */
   private static final long NO_TIME = -1;
 
   private final MetadataService metadata;
@@ -48,11 +47,12 @@ public final class TokenHandlers {
   private final Clock clock;
 
   /**
- * The delegation token settings.
- *
- * @param lifetimeMsMax {@code delegation.token.max.lifetime.ms}
- * @param expiryMs {@code delegation.token.expiry.time.ms}: how long a token is valid after its creation or renewal
- */
+   * The delegation token settings.
+   *
+   * @param lifetimeMsMax {@code delegation.token.max.lifetime.ms}
+   * @param expiryMs {@code delegation.token.expiry.time.ms}: how long a token is valid after its
+   *     creation or renewal
+   */
   public record Settings(TokenSecret secret, long lifetimeMsMax, long expiryMs) {}
 
   private TokenHandlers(MetadataService metadata, Settings settings, Clock clock) {
@@ -61,9 +61,7 @@ public final class TokenHandlers {
     this.clock = clock;
   }
 
-  /**
- * Returns the handlers of all four APIs.
- */
+  /** Returns the handlers of all four APIs. */
   public static List<ApiHandler> all(MetadataService metadata, Settings settings, Clock clock) {
     TokenHandlers shared = new TokenHandlers(metadata, settings, clock);
     return List.of(
@@ -74,8 +72,9 @@ public final class TokenHandlers {
   }
 
   /**
- * Returns whether the client may make token requests. It must have authenticated, and not with a delegation token.
- */
+   * Returns whether the client may make token requests. It must have authenticated, and not with a
+   * delegation token.
+   */
   private static boolean mayAsk(RequestContext context) {
     return !Principals.base(context.principal()).equals(KafkaPrincipal.ANONYMOUS)
         && !Principals.base(context.principal()).tokenAuthenticated();
@@ -188,10 +187,10 @@ public final class TokenHandlers {
   private record Changed(Errors error, long expiresMs) {}
 
   /**
- * Renews or expires a token.
- *
- * @param periodMs how long the token remains valid from now, or a negative value to remove it
- */
+   * Renews or expires a token.
+   *
+   * @param periodMs how long the token remains valid from now, or a negative value to remove it
+   */
   private CompletionStage<Changed> change(RequestContext context, byte[] hmac, long periodMs) {
     if (!mayAsk(context)) {
       return refused(Errors.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED, NO_TIME);

@@ -32,9 +32,7 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Handles DescribeUserScramCredentials and AlterUserScramCredentials (KIP-554).
- */
+/** Handles DescribeUserScramCredentials and AlterUserScramCredentials (KIP-554). */
 public final class UserHandlers {
 
   private final MetadataService metadata;
@@ -43,9 +41,7 @@ public final class UserHandlers {
     this.metadata = metadata;
   }
 
-  /**
- * Returns the handlers of both APIs.
- */
+  /** Returns the handlers of both APIs. */
   public static List<ApiHandler> all(MetadataService metadata) {
     UserHandlers shared = new UserHandlers(metadata);
     return List.of(
@@ -114,7 +110,8 @@ public final class UserHandlers {
               .results()
               .forEach(result -> {
                 if (result.isDone()) {
-                  AuditLog.changed(context, "changed the SCRAM credentials of user '" + result.key() + "'");
+                  AuditLog.changed(
+                      context, "changed the SCRAM credentials of user '" + result.key() + "'");
                 }
                 results.add(
                     new AlterUserScramCredentialsResult()

@@ -26,7 +26,8 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Handles AlterPartitionReassignments (KIP-455). The metadata quorum accepts or rejects each partition independently.
+ * Handles AlterPartitionReassignments (KIP-455). The metadata quorum accepts or rejects each
+ * partition independently.
  */
 public final class AlterPartitionReassignmentsHandler implements ApiHandler {
 
@@ -82,8 +83,9 @@ public final class AlterPartitionReassignmentsHandler implements ApiHandler {
   }
 
   /**
- * Builds an error response. It lists every partition, because the Java client counts them before it checks the top-level error.
- */
+   * Builds an error response. It lists every partition, because the Java client counts them before
+   * it checks the top-level error.
+   */
   private static AlterPartitionReassignmentsResponseData refusal(
       AlterPartitionReassignmentsRequestData request,
       List<Reassignment> asked,

@@ -26,7 +26,8 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * Handles CreatePartitions (KIP-195). The metadata quorum accepts or rejects each topic independently.
+ * Handles CreatePartitions (KIP-195). The metadata quorum accepts or rejects each topic
+ * independently.
  */
 public final class CreatePartitionsHandler implements ApiHandler {
 
@@ -68,7 +69,9 @@ public final class CreatePartitionsHandler implements ApiHandler {
               refused,
               asked,
               Errors.REQUEST_TIMED_OUT,
-              "The request timeout of " + request.timeoutMs() + " ms is not positive, so nothing was created."));
+              "The request timeout of "
+                  + request.timeoutMs()
+                  + " ms is not positive, so nothing was created."));
     }
     CompletionStage<CreatePartitionsResponseData> decided =
         metadata

@@ -40,7 +40,8 @@ import org.apache.kafka.common.resource.ResourceType;
 import org.pcollections.HashTreePMap;
 
 /**
- * Handles CreateTopics (KIP-4, KIP-525). The metadata quorum accepts or rejects each topic independently.
+ * Handles CreateTopics (KIP-4, KIP-525). The metadata quorum accepts or rejects each topic
+ * independently.
  */
 public final class CreateTopicsHandler implements ApiHandler {
 
@@ -88,7 +89,9 @@ public final class CreateTopicsHandler implements ApiHandler {
       return CompletableFuture.completedStage(
           allRefused.apply(
               Errors.REQUEST_TIMED_OUT,
-              "The request timeout of " + request.timeoutMs() + " ms is not positive, so nothing was created."));
+              "The request timeout of "
+                  + request.timeoutMs()
+                  + " ms is not positive, so nothing was created."));
     }
     CompletionStage<CreateTopicsResponseData> decided =
         metadata
@@ -112,8 +115,9 @@ public final class CreateTopicsHandler implements ApiHandler {
   }
 
   /**
- * Returns the topics to submit to the metadata quorum, and adds an error result for each topic that is rejected locally.
- */
+   * Returns the topics to submit to the metadata quorum, and adds an error result for each topic
+   * that is rejected locally.
+   */
   private List<NewTopic> translate(
       RequestContext context,
       CreateTopicsRequestData request,
@@ -241,8 +245,9 @@ public final class CreateTopicsHandler implements ApiHandler {
   }
 
   /**
- * Returns the effective configuration of a requested topic. With {@code validateOnly}, the topic is not in the image.
- */
+   * Returns the effective configuration of a requested topic. With {@code validateOnly}, the topic
+   * is not in the image.
+   */
   private List<CreatableTopicConfigs> configs(NewTopic asked) {
     MetadataImage image = metadata.image();
     ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, asked.name());

@@ -29,7 +29,8 @@ import org.apache.kafka.common.resource.ResourceType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Handles DeleteTopics, by name or by ID (KIP-516). The metadata quorum accepts or rejects each topic independently.
+ * Handles DeleteTopics, by name or by ID (KIP-516). The metadata quorum accepts or rejects each
+ * topic independently.
  */
 public final class DeleteTopicsHandler implements ApiHandler {
 
@@ -83,8 +84,10 @@ public final class DeleteTopicsHandler implements ApiHandler {
   }
 
   /**
- * Returns the error for a topic that the client may not delete, revealing only what the client may describe. Returns null if deletion is authorized or the metadata quorum will reject it anyway.
- */
+   * Returns the error for a topic that the client may not delete, revealing only what the client
+   * may describe. Returns null if deletion is authorized or the metadata quorum will reject it
+   * anyway.
+   */
   private @Nullable DeletableTopicResult refusal(RequestContext context, TopicReference topic) {
     if (topic.name().isPresent() == topic.id().isPresent()) {
       return null;
@@ -141,7 +144,9 @@ public final class DeleteTopicsHandler implements ApiHandler {
           allRefused(
               asked,
               Errors.REQUEST_TIMED_OUT,
-              "The request timeout of " + request.timeoutMs() + " ms is not positive, so nothing was deleted."));
+              "The request timeout of "
+                  + request.timeoutMs()
+                  + " ms is not positive, so nothing was deleted."));
     }
     CompletionStage<DeleteTopicsResponseData> decided =
         metadata

@@ -30,7 +30,9 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * Handles DescribeTopicPartitions, which returns pages of partitions with their eligible leader replicas (KIP-966). Topics are sorted by name, and each page ends with the cursor for the next one.
+ * Handles DescribeTopicPartitions, which returns pages of partitions with their eligible leader
+ * replicas (KIP-966). Topics are sorted by name, and each page ends with the cursor for the next
+ * one.
  */
 public final class DescribeTopicPartitionsHandler implements ApiHandler {
 

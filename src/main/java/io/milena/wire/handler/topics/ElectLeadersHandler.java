@@ -24,9 +24,7 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
-/**
- * Handles ElectLeaders, for preferred and unclean leader elections (KIP-183, KIP-460).
- */
+/** Handles ElectLeaders, for preferred and unclean leader elections (KIP-183, KIP-460). */
 public final class ElectLeadersHandler implements ApiHandler {
 
   private final MetadataService metadata;
@@ -75,9 +73,7 @@ public final class ElectLeadersHandler implements ApiHandler {
         () -> new ElectLeadersResponseData().setErrorCode(Errors.REQUEST_TIMED_OUT.code()));
   }
 
-  /**
- * Returns the requested partitions, or empty if the request is for all partitions.
- */
+  /** Returns the requested partitions, or empty if the request is for all partitions. */
   private static Optional<List<TopicPartition>> named(ElectLeadersRequestData request) {
     if (request.topicPartitions() == null) {
       return Optional.empty();

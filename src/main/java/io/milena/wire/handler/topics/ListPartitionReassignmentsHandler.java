@@ -23,7 +23,8 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 
 /**
- * Handles ListPartitionReassignments, which lists the reassignments in progress from the metadata image (KIP-455).
+ * Handles ListPartitionReassignments, which lists the reassignments in progress from the metadata
+ * image (KIP-455).
  */
 public final class ListPartitionReassignmentsHandler implements ApiHandler {
 

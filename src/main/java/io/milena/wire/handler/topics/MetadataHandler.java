@@ -38,16 +38,18 @@ import org.apache.kafka.common.resource.ResourceType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Handles Metadata, which returns the nodes and partition leaders for the client's listener. Requested topics that do not exist may be created automatically.
+ * Handles Metadata, which returns the nodes and partition leaders for the client's listener.
+ * Requested topics that do not exist may be created automatically.
  */
 public final class MetadataHandler implements ApiHandler {
 
   /**
- * The maximum time to wait for automatic topic creation before returning LEADER_NOT_AVAILABLE. Waiting saves most clients a retry after a 100 ms backoff.
- */
+   * The maximum time to wait for automatic topic creation before returning LEADER_NOT_AVAILABLE.
+   * Waiting saves most clients a retry after a 100 ms backoff.
+   */
   static final long AUTO_CREATION_WAIT_MS = 1_000;
 
-    private static final short FIRST_VERSION_WHERE_EMPTY_MEANS_NONE = 1;
+  private static final short FIRST_VERSION_WHERE_EMPTY_MEANS_NONE = 1;
 
   private static final short FIRST_VERSION_WITH_LISTENER_NOT_FOUND = 6;
   private static final short FIRST_VERSION_WITH_TOPIC_IDS = 12;
@@ -198,8 +200,9 @@ public final class MetadataHandler implements ApiHandler {
   }
 
   /**
- * Returns an authorization error that echoes only the requested name or ID, so that it reveals neither the topic's existence nor its name.
- */
+   * Returns an authorization error that echoes only the requested name or ID, so that it reveals
+   * neither the topic's existence nor its name.
+   */
   private static MetadataResponseTopic refused(@Nullable String name, Uuid id) {
     return new MetadataResponseTopic()
         .setErrorCode(Errors.TOPIC_AUTHORIZATION_FAILED.code())

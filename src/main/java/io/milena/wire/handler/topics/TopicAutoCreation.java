@@ -23,15 +23,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Creates topics automatically when they are first requested. User topics get the cluster defaults, and internal topics get their required settings. This class is thread-safe, and concurrent requests for the same topic share one creation.
+ * Creates topics automatically when they are first requested. User topics get the cluster defaults,
+ * and internal topics get their required settings. This class is thread-safe, and concurrent
+ * requests for the same topic share one creation.
  */
 public final class TopicAutoCreation {
 
   private static final Logger LOG = LoggerFactory.getLogger(TopicAutoCreation.class);
 
   /**
- * The maximum number of topics being created at once. Beyond it, clients receive a retriable error.
- */
+   * The maximum number of topics being created at once. Beyond it, clients receive a retriable
+   * error.
+   */
   static final int IN_CREATION_COUNT_MAX = 1_000;
 
   private static final int CLUSTER_DEFAULT = -1;
@@ -41,8 +44,9 @@ public final class TopicAutoCreation {
   private final Map<String, CompletableFuture<Errors>> inCreation = new ConcurrentHashMap<>();
 
   /**
- * The last policy violation that was logged. Clients do not receive the reason and retry indefinitely, so repeats are not logged.
- */
+   * The last policy violation that was logged. Clients do not receive the reason and retry
+   * indefinitely, so repeats are not logged.
+   */
   private volatile String told = "";
 
   public TopicAutoCreation(MetadataService metadata, NodeIdentity node) {
@@ -50,18 +54,17 @@ public final class TopicAutoCreation {
     this.node = node;
   }
 
-  /**
- * Returns the value of {@code auto.create.topics.enable}.
- */
+  /** Returns the value of {@code auto.create.topics.enable}. */
   public boolean enabled() {
     return node.flag(metadata.image(), "auto.create.topics.enable");
   }
 
   /**
- * Creates the topics that do not exist, regardless of {@link #enabled()}.
- *
- * @return for each name, NONE once the topic is in this node's image, LEADER_NOT_AVAILABLE if the client should retry, or the error that prevents its creation. The stage never fails.
- */
+   * Creates the topics that do not exist, regardless of {@link #enabled()}.
+   *
+   * @return for each name, NONE once the topic is in this node's image, LEADER_NOT_AVAILABLE if the
+   *     client should retry, or the error that prevents its creation. The stage never fails.
+   */
   public CompletionStage<Map<String, Errors>> create(Collection<String> names) {
     MetadataImage image = metadata.image();
     Map<String, CompletableFuture<Errors>> outcomes = new HashMap<>();
@@ -166,8 +169,9 @@ public final class TopicAutoCreation {
   }
 
   /**
- * Defines an internal topic. The replication factor is capped at the number of available nodes, so that small clusters work.
- */
+   * Defines an internal topic. The replication factor is capped at the number of available nodes,
+   * so that small clusters work.
+   */
   private NewTopic ownTopic(
       MetadataImage image, String name, String prefix, Map<String, String> configs) {
     int nodeCount = 0;

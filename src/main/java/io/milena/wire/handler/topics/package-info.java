@@ -1,6 +1,4 @@
-/**
- * Handlers for the APIs that manage topics and partition placement, including Metadata.
- */
+/** Handlers for the APIs that manage topics and partition placement, including Metadata. */
 @NullMarked
 package io.milena.wire.handler.topics;
 

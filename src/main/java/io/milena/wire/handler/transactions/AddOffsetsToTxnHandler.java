@@ -17,7 +17,8 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * Handles AddOffsetsToTxn, which adds a group's {@code __consumer_offsets} partition to a transaction so that the client can commit offsets in it.
+ * Handles AddOffsetsToTxn, which adds a group's {@code __consumer_offsets} partition to a
+ * transaction so that the client can commit offsets in it.
  */
 public final class AddOffsetsToTxnHandler implements ApiHandler {
 

@@ -29,7 +29,8 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * Handles AddPartitionsToTxn. Up to version 3, a client adds partitions to its transaction. From version 4, the request comes from other nodes and can cover several transactions (KIP-890).
+ * Handles AddPartitionsToTxn. Up to version 3, a client adds partitions to its transaction. From
+ * version 4, the request comes from other nodes and can cover several transactions (KIP-890).
  */
 public final class AddPartitionsToTxnHandler implements ApiHandler {
 
@@ -72,9 +73,7 @@ public final class AddPartitionsToTxnHandler implements ApiHandler {
     return addOfNodes(request, version);
   }
 
-  /**
- * Handles a client's request. Either all partitions are added or none.
- */
+  /** Handles a client's request. Either all partitions are added or none. */
   private CompletionStage<AddPartitionsToTxnResponseData> addOfClient(
       RequestContext context, AddPartitionsToTxnRequestData request, short version) {
     Set<TopicPartition> partitions = partitions(request.v3AndBelowTopics());
@@ -144,9 +143,7 @@ public final class AddPartitionsToTxnHandler implements ApiHandler {
     return partitions;
   }
 
-  /**
- * Translates error codes that the request's version does not support.
- */
+  /** Translates error codes that the request's version does not support. */
   private static AddPartitionsToTxnResult forVersion(
       AddPartitionsToTxnResult result, short version) {
     for (AddPartitionsToTxnTopicResult topic : result.topicResults()) {

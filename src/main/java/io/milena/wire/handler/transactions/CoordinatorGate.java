@@ -26,7 +26,10 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Verifies with the local or remote transaction coordinator that a transaction may begin in a partition (KIP-890). Older clients must already have added the partition; for newer clients it is added here. Calls that arrive while a request to a coordinator is in flight are batched. This class is thread-safe.
+ * Verifies with the local or remote transaction coordinator that a transaction may begin in a
+ * partition (KIP-890). Older clients must already have added the partition; for newer clients it is
+ * added here. Calls that arrive while a request to a coordinator is in flight are batched. This
+ * class is thread-safe.
  */
 public final class CoordinatorGate implements TransactionGate {
 
@@ -38,13 +41,12 @@ public final class CoordinatorGate implements TransactionGate {
   private final PeerCalls peers;
 
   /**
- * Calls to the local coordinator, batched per producer because each transactional ID has a single writer.
- */
+   * Calls to the local coordinator, batched per producer because each transactional ID has a single
+   * writer.
+   */
   private final GatheredCalls<Producer, Entry> here = new GatheredCalls<>(this::askHere);
 
-  /**
- * Calls to remote coordinators, batched per node.
- */
+  /** Calls to remote coordinators, batched per node. */
   private final GatheredCalls<Integer, Entry> elsewhere = new GatheredCalls<>(this::askNode);
 
   public CoordinatorGate(int nodeId, TransactionCoordinator coordinator, PeerCalls peers) {

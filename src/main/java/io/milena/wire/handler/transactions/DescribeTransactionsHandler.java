@@ -16,9 +16,7 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
-/**
- * Handles DescribeTransactions, which returns the state of transactional IDs (KIP-664).
- */
+/** Handles DescribeTransactions, which returns the state of transactional IDs (KIP-664). */
 public final class DescribeTransactionsHandler implements ApiHandler {
 
   private final TransactionCoordinator coordinator;

@@ -12,7 +12,8 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * Handles EndTxn, which commits or aborts a transaction. From version 5, the response contains the producer epoch for the next transaction (KIP-890).
+ * Handles EndTxn, which commits or aborts a transaction. From version 5, the response contains the
+ * producer epoch for the next transaction (KIP-890).
  */
 public final class EndTxnHandler implements ApiHandler {
 
@@ -23,10 +24,11 @@ public final class EndTxnHandler implements ApiHandler {
   private final TransactionalClients clients;
 
   /**
- * Creates the handler.
- *
- * @param clients records the clients that end transactions, because another node may have been the coordinator when they called InitProducerId
- */
+   * Creates the handler.
+   *
+   * @param clients records the clients that end transactions, because another node may have been
+   *     the coordinator when they called InitProducerId
+   */
   public EndTxnHandler(TransactionCoordinator coordinator, TransactionalClients clients) {
     this.coordinator = coordinator;
     this.clients = clients;

@@ -16,7 +16,9 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * Handles InitProducerId, which initializes an idempotent or transactional producer (KIP-98). As in Kafka, an idempotent producer that requests an epoch bump after a sequence error (KIP-360) receives a new producer ID instead, because only transactional IDs have a stored epoch.
+ * Handles InitProducerId, which initializes an idempotent or transactional producer (KIP-98). As in
+ * Kafka, an idempotent producer that requests an epoch bump after a sequence error (KIP-360)
+ * receives a new producer ID instead, because only transactional IDs have a stored epoch.
  */
 public final class InitProducerIdHandler implements ApiHandler {
 
@@ -30,11 +32,11 @@ public final class InitProducerIdHandler implements ApiHandler {
   private final TransactionalClients clients;
 
   /**
- * Creates the handler.
- *
- * @param coordinator handles the requests that have a transactional ID
- * @param clients records which client uses each transactional ID
- */
+   * Creates the handler.
+   *
+   * @param coordinator handles the requests that have a transactional ID
+   * @param clients records which client uses each transactional ID
+   */
   public InitProducerIdHandler(
       ProducerIds producerIds,
       Function<InitProducerIdRequestData, CompletionStage<InitProducerIdResponseData>> coordinator,

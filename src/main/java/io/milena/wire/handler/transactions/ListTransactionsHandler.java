@@ -23,7 +23,8 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * Handles ListTransactions, which lists the transactional IDs that this node coordinates, filtered by state, producer ID, duration and name (KIP-664, KIP-994, KIP-1152).
+ * Handles ListTransactions, which lists the transactional IDs that this node coordinates, filtered
+ * by state, producer ID, duration and name (KIP-664, KIP-994, KIP-1152).
  */
 public final class ListTransactionsHandler implements ApiHandler {
 

@@ -31,7 +31,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends transaction markers to local and remote partition leaders, and retries until all are written. Markers for a node that has a request in flight are batched into the next request. This class is thread-safe.
+ * Sends transaction markers to local and remote partition leaders, and retries until all are
+ * written. Markers for a node that has a request in flight are batched into the next request. This
+ * class is thread-safe.
  */
 public final class MarkerSender {
 
@@ -62,11 +64,12 @@ public final class MarkerSender {
       CompletableFuture<Map<TopicPartition, Errors>> answer) {}
 
   /**
- * Sends the markers of a transaction to its partitions.
- *
- * @param coordinatorEpoch the epoch of the coordinator that decided the outcome
- * @return a future that completes when every partition has the marker or has been deleted. It may be cancelled when another coordinator takes over.
- */
+   * Sends the markers of a transaction to its partitions.
+   *
+   * @param coordinatorEpoch the epoch of the coordinator that decided the outcome
+   * @return a future that completes when every partition has the marker or has been deleted. It may
+   *     be cancelled when another coordinator takes over.
+   */
   public CompletableFuture<Void> send(Markers markers, int coordinatorEpoch) {
     Sending sending =
         new Sending(
@@ -83,9 +86,7 @@ public final class MarkerSender {
     return sending.done;
   }
 
-  /**
- * The delivery of one transaction's markers, with the partitions that still need one.
- */
+  /** The delivery of one transaction's markers, with the partitions that still need one. */
   private final class Sending {
 
     private final TransactionMarker marker;

@@ -11,16 +11,15 @@ import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
 
-/**
- * Writes transaction markers to the partitions that this node leads. This class is thread-safe.
- */
+/** Writes transaction markers to the partitions that this node leads. This class is thread-safe. */
 public final class PartitionMarkers {
 
   private static final short ALL_IN_SYNC_REPLICAS = -1;
 
   /**
- * The maximum time to wait for the ISR to replicate a marker. After a timeout, it is written again.
- */
+   * The maximum time to wait for the ISR to replicate a marker. After a timeout, it is written
+   * again.
+   */
   private static final int WRITE_TIMEOUT_MS = 5_000;
 
   private final LeaderLookup lookup;
@@ -34,10 +33,11 @@ public final class PartitionMarkers {
   }
 
   /**
- * Writes a marker.
- *
- * @return NONE once the marker is replicated, otherwise the error for the WriteTxnMarkers response
- */
+   * Writes a marker.
+   *
+   * @return NONE once the marker is replicated, otherwise the error for the WriteTxnMarkers
+   *     response
+   */
   public CompletionStage<Errors> write(TopicPartition partition, TransactionMarker marker) {
     if (marker.producerId() < 0 || marker.producerEpoch() < 0) {
       return CompletableFuture.completedFuture(Errors.INVALID_REQUEST);

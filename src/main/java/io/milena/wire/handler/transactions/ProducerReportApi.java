@@ -24,16 +24,17 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /**
- * Handles PRODUCER_REPORT, which lists the transactional producers that this node coordinates and the producers that block the last stable offset of partitions that it leads. Published replica views show which last stable offsets are stalled, and only those logs are queried for the blocking transaction.
+ * Handles PRODUCER_REPORT, which lists the transactional producers that this node coordinates and
+ * the producers that block the last stable offset of partitions that it leads. Published replica
+ * views show which last stable offsets are stalled, and only those logs are queried for the
+ * blocking transaction.
  */
 public final class ProducerReportApi implements PrivateApi {
 
   /** The only version. */
   public static final short VERSION = 0;
 
-  /**
- * A last stable offset counts as stalled if it does not advance within this time.
- */
+  /** A last stable offset counts as stalled if it does not advance within this time. */
   private static final long STANDS_STILL_MS = 500;
 
   private final Supplier<List<TransactionRecord.Stored>> coordinated;
@@ -42,10 +43,10 @@ public final class ProducerReportApi implements PrivateApi {
   private final Clock clock;
 
   /**
- * Creates the handler.
- *
- * @param coordinated supplies the transactional IDs that this node coordinates
- */
+   * Creates the handler.
+   *
+   * @param coordinated supplies the transactional IDs that this node coordinates
+   */
   public ProducerReportApi(
       Supplier<List<TransactionRecord.Stored>> coordinated,
       TransactionalClients clients,
@@ -131,8 +132,9 @@ public final class ProducerReportApi implements PrivateApi {
   }
 
   /**
- * Returns the transaction that blocks the last stable offset, or empty if it has ended and its marker is not replicated yet.
- */
+   * Returns the transaction that blocks the last stable offset, or empty if it has ended and its
+   * marker is not replicated yet.
+   */
   private static Optional<ProducerReport.HeldBack> heldBack(
       Replica replica, long lastStableOffset, List<ActiveProducer> producers) {
     return producers.stream()

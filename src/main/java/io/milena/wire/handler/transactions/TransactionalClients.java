@@ -8,13 +8,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records, for diagnostics, the last client that initialized or ended a transaction with each transactional ID that this node coordinates. This class is thread-safe.
+ * Records, for diagnostics, the last client that initialized or ended a transaction with each
+ * transactional ID that this node coordinates. This class is thread-safe.
  */
 public final class TransactionalClients {
 
-  /**
- * The maximum number of entries. Beyond it, the least recently used entry is evicted.
- */
+  /** The maximum number of entries. Beyond it, the least recently used entry is evicted. */
   static final int CLIENTS_MAX = 10_000;
 
   private record Heard(String clientId, InetAddress address) {}
@@ -28,9 +27,7 @@ public final class TransactionalClients {
         }
       };
 
-  /**
- * Records the client of a successful request for a transactional ID.
- */
+  /** Records the client of a successful request for a transactional ID. */
   void heard(String transactionalId, RequestContext context) {
     Heard client = new Heard(context.clientId(), context.clientAddress().getAddress());
     synchronized (this) {
@@ -38,9 +35,7 @@ public final class TransactionalClients {
     }
   }
 
-  /**
- * Returns the client that uses a transactional ID, or null if it is unknown.
- */
+  /** Returns the client that uses a transactional ID, or null if it is unknown. */
   synchronized ProducerReport.@Nullable Client of(String transactionalId) {
     Heard heard = byTransactionalId.get(transactionalId);
     return heard == null

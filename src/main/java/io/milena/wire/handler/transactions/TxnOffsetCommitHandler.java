@@ -28,7 +28,9 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * Handles TxnOffsetCommit, whose offsets take effect when the transaction commits (KIP-447). From version 5, this handler adds the group's offsets partition to the transaction. With older versions, the client must already have added it.
+ * Handles TxnOffsetCommit, whose offsets take effect when the transaction commits (KIP-447). From
+ * version 5, this handler adds the group's offsets partition to the transaction. With older
+ * versions, the client must already have added it.
  */
 public final class TxnOffsetCommitHandler implements ApiHandler {
 
@@ -36,9 +38,7 @@ public final class TxnOffsetCommitHandler implements ApiHandler {
   private static final short FIRST_VERSION_THAT_ADDS = 5;
   private static final short FIRST_VERSION_WITH_TOPIC_IDS = 6;
 
-  /**
- * The OffsetCommit version that determines which error codes the group coordinator returns.
- */
+  /** The OffsetCommit version that determines which error codes the group coordinator returns. */
   private static final short OFFSET_COMMIT_VERSION = 8;
 
   private final GroupCoordinator groups;
@@ -130,9 +130,7 @@ public final class TxnOffsetCommitHandler implements ApiHandler {
     return new GroupRequest.CommitOffsets(commit, OFFSET_COMMIT_VERSION).refusal(error);
   }
 
-  /**
- * Translates a transaction verification error for the client.
- */
+  /** Translates a transaction verification error for the client. */
   private static Errors toClient(Errors error, short version) {
     return switch (error) {
       case PRODUCER_FENCED -> Errors.INVALID_PRODUCER_EPOCH;

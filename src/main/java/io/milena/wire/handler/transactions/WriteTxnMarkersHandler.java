@@ -22,7 +22,8 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 
 /**
- * Handles WriteTxnMarkers. Transaction coordinators on other nodes use it to write markers to local partitions, and administrators use it to abort hanging transactions (KIP-664).
+ * Handles WriteTxnMarkers. Transaction coordinators on other nodes use it to write markers to local
+ * partitions, and administrators use it to abort hanging transactions (KIP-664).
  */
 public final class WriteTxnMarkersHandler implements ApiHandler {
 
