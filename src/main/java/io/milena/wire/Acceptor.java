@@ -16,11 +16,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A listening socket: hands each connection to the loop that serves the fewest. Runs on the thread
- * of one loop.
+ * A listening socket that assigns each new connection to the network loop with the fewest connections. It runs on the thread of one loop.
  */
 final class Acceptor implements Runnable {
-  /** Connections taken at once before the loop's other work has its turn. */
+  /**
+ * The maximum number of connections accepted before the loop does other work.
+ */
   private static final int ACCEPTS_MAX = 64;
 
   /** How long to leave new connections in the backlog after accepting failed. */
@@ -34,7 +35,9 @@ final class Acceptor implements Runnable {
   private final NetworkLoop loop;
   private final SelectionKey key;
 
-  /** Accepting has failed, which has been said. */
+  /**
+ * Whether accepting is failing and that has been logged.
+ */
   private boolean isFailing;
 
   private Acceptor(
@@ -93,7 +96,9 @@ final class Acceptor implements Runnable {
     return address.listenerName();
   }
 
-  /** Takes connections, or leaves them in the backlog; from any thread. */
+  /**
+ * Starts or pauses accepting. While paused, connections wait in the backlog. May be called from any thread.
+ */
   void accepting(boolean accepts) {
     loop.execute(() -> {
       if (key.isValid()) {
@@ -129,7 +134,7 @@ final class Acceptor implements Runnable {
           isFailing = true;
           Shortage shortage = Shortage.of(e);
           log.warn(
-              "Connections on {} cannot be accepted, which is tried again every {} ms: {}",
+              "Failed to accept connections on {}, retrying every {} ms: {}",
               address,
               RETRY_MS,
               shortage == null ? e.getMessage() : shortage.remedy());
@@ -150,7 +155,7 @@ final class Acceptor implements Runnable {
     try {
       channel.close();
     } catch (IOException e) {
-      log.warn("The listener on {} could not be closed", address, e);
+      log.warn("Failed to close the listener on {}", address, e);
     }
   }
 }

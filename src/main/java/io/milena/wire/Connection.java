@@ -45,39 +45,46 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One client connection: frames in, answers out in the order of the requests. Lives on one event
- * loop; every method but the constructor runs on its thread.
+ * One client connection, which reads requests and writes the responses in request order. It is confined to one event loop: every method except the constructor runs on that loop's thread.
  *
- * <p>While a whole frame waits for requests before it, or the peer does not take its answers, the
- * socket is not read: so what waits here is bounded, see {@link FrameReader}.
+ * <p>The socket is not read while a complete frame is waiting for earlier requests or the peer is not reading its responses. This bounds the buffered data; see {@link FrameReader}.
  *
- * <p>A request is started only when all unanswered ones before it are Produce and it is one too:
- * producers rely on pipelining, and everything else keeps Kafka's one request at a time. A private
- * request without an answer is started behind anything.
+ * <p>As in Kafka, requests are processed one at a time, with two exceptions. A Produce request may start while only Produce requests are in flight, because producers rely on pipelining. A one-way inter-node request may start while any request is in flight.
  */
 final class Connection {
-  /** Produce requests of a connection that may be unanswered; more wait unread. */
+  /**
+ * The maximum number of in-flight Produce requests per connection. Further ones are not read.
+ */
   static final int IN_FLIGHT_MAX = 128;
 
-  /** How much is read at once while the node's request memory is used up. */
+  /**
+ * The read size while the node's request memory is exhausted.
+ */
   static final int EXHAUSTED_READ_BYTES = 16 * 1024;
 
-  /** A request smaller than this is copied rather than keeping the shared read buffer waiting. */
+  /**
+ * A waiting request smaller than this is copied, so that it does not retain the shared read buffer.
+ */
   private static final int COPY_BYTES_MAX = 16 * 1024;
 
-  /** Writable events in a row without progress, after which a file region must be cut short. */
+  /**
+ * The number of consecutive writable events without progress after which a file region is considered truncated.
+ */
   private static final int STALLED_WRITES_MAX = 16;
 
-  /** How long a client may take to log in: as long as Kafka's wait for an answer. */
+  /**
+ * The authentication timeout, which equals Kafka's default request timeout.
+ */
   private static final long LOGIN_MS_MAX = 30_000;
 
-  /** A TLS handshake takes some milliseconds, and where thousands come at once, some seconds. */
+  /**
+ * The TLS handshake timeout. A handshake takes milliseconds, or seconds if thousands arrive at once.
+ */
   static final long HANDSHAKE_MS_MAX = 30_000;
 
   /**
-   * For so long a connection stays whose TLS handshake has failed: the end of one that has sent
-   * more would take from the client what it is told of the reason.
-   */
+ * The delay before closing after a failed TLS handshake. Closing with unread data resets the connection, which could discard the alert before the client reads it.
+ */
   private static final long REFUSED_MS = 100;
 
   /** How long a shared connection waits for a blocked send before it is closed. */
@@ -90,25 +97,37 @@ final class Connection {
   final InetSocketAddress peer;
   final ListenAddress listener;
 
-  /** Who has logged in, whom the certificate names, or whom a node speaks for. */
+  /**
+ * The principal from SASL or the client certificate, or the one on whose behalf a node forwards requests.
+ */
   KafkaPrincipal principal = KafkaPrincipal.ANONYMOUS;
 
-  /** Where they are: the peer, unless a node speaks for somebody else. */
+  /**
+ * The client's address. It is the peer's, unless a node is forwarding another client's requests.
+ */
   InetSocketAddress client;
 
-  /** Says what they may do. */
+  /**
+ * Decides the principal's permissions.
+ */
   Authorizer authorizer;
 
   /** Whether the peer is a node of this cluster. */
   private boolean isNode;
 
-  /** How they do; null where nobody has to. */
+  /**
+ * The SASL session, or null if the listener does not use SASL.
+ */
   final @Nullable LoginSession login;
 
-  /** Ends the connection unless somebody logs in; null once somebody has. */
+  /**
+ * Closes the connection if it does not authenticate in time. Null once it has.
+ */
   private @Nullable TimerTask loginTimeout;
 
-  /** Where frames wait to be whole or to be served. */
+  /**
+ * The pool for frames that are incomplete or waiting to be processed.
+ */
   private BufferPool pool;
 
   private final Transport transport;
@@ -123,16 +142,24 @@ final class Connection {
    */
   private @Nullable CompletableFuture<Long> sending;
 
-  /** What a handler has left for the next requests. */
+  /**
+ * State that a handler has attached for later requests.
+ */
   ConnectionContext.@Nullable Attachment attachment;
 
-  /** Holds the clients to their quotas. */
+  /**
+ * Enforces the client quotas.
+ */
   final Throttle throttle;
 
-  /** Whether the TLS handshake is under way. */
+  /**
+ * Whether the TLS handshake is in progress.
+ */
   private boolean handshaking;
 
-  /** Whether no request has been served yet, but for those of a login. */
+  /**
+ * Whether the first request is still to come. Used only on listeners without SASL.
+ */
   private boolean isStranger = true;
 
   private boolean awaitingMemory;
@@ -175,7 +202,9 @@ final class Connection {
     this.throttle = new Throttle(this, loop);
   }
 
-  /** Has the peer begin with a TLS handshake, by which it may also say who it is. */
+  /**
+ * Starts the TLS handshake, which may also authenticate the peer.
+ */
   void handshake(TlsTransport tls) {
     handshaking = true;
     Optional.ofNullable(loop.guard.nodes()).ifPresent(tls::expectNodes);
@@ -184,7 +213,7 @@ final class Connection {
             HANDSHAKE_MS_MAX,
             () -> {
               if (!closed) {
-                refuse("no whole TLS handshake within %d ms".formatted(HANDSHAKE_MS_MAX));
+                refuse("no complete TLS handshake within %d ms".formatted(HANDSHAKE_MS_MAX));
               }
             });
     TlsHandshake.begin(
@@ -201,7 +230,7 @@ final class Connection {
             }
             updateInterest();
           } else if (failure instanceof EOFException && failure.getMessage() == null) {
-            // Somebody looked whether the port is open.
+            // The peer sent nothing, as a port probe does.
             close();
           } else {
             loop.metrics.malformed.increment();
@@ -243,12 +272,12 @@ final class Connection {
         onReadable();
       }
     } catch (IOException e) {
-      // A reset or a broken pipe: the peer is gone, which is no news.
-      log.debug("Connection {} of {} ended: {}", id, peer, e.getMessage());
+      // A reset or broken pipe is a normal way for a peer to disconnect.
+      log.debug("Connection {} from {} ended: {}", id, peer, e.getMessage());
       close();
     } catch (RuntimeException | Error e) {
-      // Even an Error: the other connections of this loop have no part in it.
-      failed("serving it", e);
+      // Catch Errors too, so that the loop's other connections are not affected.
+      failed("processing its requests", e);
       close();
     }
   }
@@ -281,7 +310,9 @@ final class Connection {
     updateInterest();
   }
 
-  /** The peer sends no more; within a frame that is worth a word. */
+  /**
+ * Handles the end of the stream, and logs a warning if it falls within a frame.
+ */
   private void onEnd() {
     if (frames.isEmpty() || frames.isWhole()) {
       close();
@@ -290,7 +321,9 @@ final class Connection {
     }
   }
 
-  /** Starts the requests that have come and may be started; keeps the rest. */
+  /**
+ * Starts the received requests that may be started, and retains the rest.
+ */
   private void serve() {
     try {
       while (frames.hasNext() && mayStartNext()) {
@@ -309,7 +342,9 @@ final class Connection {
     }
   }
 
-  /** One too short to name its API may be started, which is refused. */
+  /**
+ * Returns whether the next frame may be started. A frame that is too short for an API key is started so that it is rejected.
+ */
   private boolean mayStartNext() {
     if (login != null && !login.isDone() && !inFlight.isEmpty()) {
       return false;
@@ -331,13 +366,16 @@ final class Connection {
     if (PrivateApi.isPrivate(apiId)) {
       return loop.dispatcher.isOneWay(apiId);
     }
-    // Unanswered requests are all Produce or there is only one: looking at the first is enough.
+    // Either all in-flight requests are Produce or there is only one, so checking the first is
+    // enough.
     return apiId == ApiKeys.PRODUCE.id
         && inFlight.getFirst().isProduce()
         && inFlight.size() < IN_FLIGHT_MAX;
   }
 
-  /** Clients begin with other things, and wait for the node; other nodes ask while it starts. */
+  /**
+ * Returns whether a request is part of SASL authentication. These are served during startup for other nodes; clients send other requests first, and so wait.
+ */
   private boolean isLogin(short apiId) {
     return login != null
         && (apiId == ApiKeys.SASL_HANDSHAKE.id || apiId == ApiKeys.SASL_AUTHENTICATE.id);
@@ -374,7 +412,7 @@ final class Connection {
       ApiKeys api = header.apiKey();
       ApiHandler handler = loop.dispatcher.handler(api);
       if (handler == null) {
-        throw new MalformedFrameException("the API is not served here");
+        throw new MalformedFrameException("the API is not supported");
       }
       if (!isNode && !listener.security().serves(api)) {
         throw new MalformedFrameException(
@@ -424,14 +462,14 @@ final class Connection {
       }
       return true;
     } catch (KafkaException rejected) {
-      closeWithWarning("principal.builder.class rejected it: " + rejected.getMessage());
+      closeWithWarning("principal.builder.class rejected the client: " + rejected.getMessage());
       return false;
     }
   }
 
   private void startPrivate(ByteBuffer frame) throws MalformedFrameException {
     if (frame.remaining() < PrivateRequest.HEADER_BYTES) {
-      throw new MalformedFrameException("no header of a private API");
+      throw new MalformedFrameException("the inter-node request header is incomplete");
     }
     short key = frame.getShort();
     short version = frame.getShort();
@@ -440,28 +478,25 @@ final class Connection {
       if (loop.guard.nodes() != null
           && !(transport instanceof TlsTransport tls && tls.isWithNode())) {
         throw new MalformedFrameException(
-            "it says that it is a node of this cluster, and has shown no certificate of the"
-                + " cluster's authority. Was it started without --secure?");
+            "the peer claims to be a node of this cluster, but presented no certificate from the cluster's CA. Was it started without --secure?");
       }
       servesNode(NodeProof.read(version, frame, loop.guard.secret()));
       return;
     }
     PrivateApi api = loop.dispatcher.privateApi(key);
     if (api == null) {
-      throw new MalformedFrameException("the private API " + key + " is not served here");
+      throw new MalformedFrameException("inter-node API " + key + " is not supported");
     }
     if (!mayAsk(api)) {
       throw new MalformedFrameException(
           api.name()
               + switch (api.askedBy()) {
-                case NODE -> " is for nodes of this cluster, which show its secret first";
+                case NODE -> " is only for nodes that have authenticated with the cluster secret";
                 case CLIENT ->
-                    " is for who may describe the cluster, which " + principal + " may not";
+                    " requires the Describe permission on the cluster, which " + principal + " lacks";
                 case NEWCOMER ->
-                    " is for nodes that join, whose user needs the right to ClusterAction, which "
-                        + principal
-                        + " has not";
-                case USER, ANYBODY -> throw new IllegalStateException("nobody is refused");
+                    " is for joining nodes and requires the ClusterAction permission, which " + principal + " lacks";
+                case USER, ANYBODY -> throw new IllegalStateException("This API is open to every caller");
               });
     }
     if (version < api.minVersion() || version > api.maxVersion()) {
@@ -505,7 +540,7 @@ final class Connection {
         || switch (api.askedBy()) {
           case NODE -> false;
           case CLIENT -> may(AclOperation.DESCRIBE);
-          // It is told the cluster's secret, and who knows that may do everything.
+          // The response contains the cluster secret, which grants every permission.
           case NEWCOMER -> may(AclOperation.CLUSTER_ACTION);
           case USER, ANYBODY -> true;
         };
@@ -516,7 +551,9 @@ final class Connection {
         principal, client.getAddress(), operation, ResourceType.CLUSTER, Resource.CLUSTER_NAME);
   }
 
-  /** What has no answer is dropped: its sender asks other things too, and is told then. */
+  /**
+ * Responds to an unsupported version. A one-way request is dropped, because its sender finds out from its other requests.
+ */
   private void refuseVersion(PrivateApi api, short version, int correlationId) {
     if (!api.isOneWay()) {
       PrivateRequest refused = new PrivateRequest(this, api, version, ~correlationId);
@@ -559,12 +596,14 @@ final class Connection {
     ApiMessage answer = handler.answerToUnsupportedVersion();
     if (answer == null) {
       throw new MalformedFrameException(
-          "versions %d to %d are served".formatted(handler.minVersion(), handler.maxVersion()));
+          "only versions %d to %d are supported".formatted(handler.minVersion(), handler.maxVersion()));
     }
     loop.batch.add(header.correlationId(), (short) 0, answer, (short) 0);
   }
 
-  /** Called on the loop's thread when the answer to a request has become known. */
+  /**
+ * Called on the loop's thread when a request has completed.
+ */
   void answerReady() {
     if (!dirty && !closed) {
       dirty = true;
@@ -572,7 +611,9 @@ final class Connection {
     }
   }
 
-  /** Answers what can be answered, and goes on with what waited for that. */
+  /**
+ * Sends the completed responses, and starts the requests that were waiting for them.
+ */
   void pump() {
     dirty = false;
     if (closed) {
@@ -586,10 +627,10 @@ final class Connection {
       flush();
       updateInterest();
     } catch (IOException e) {
-      log.debug("Connection {} of {} ended: {}", id, peer, e.getMessage());
+      log.debug("Connection {} from {} ended: {}", id, peer, e.getMessage());
       close();
     } catch (RuntimeException | Error e) {
-      failed("serving it", e);
+      failed("processing its requests", e);
       close();
     }
   }
@@ -609,7 +650,8 @@ final class Connection {
     try {
       String reason = request.closeReason;
       if (reason == null && login != null && !loop.isServing()) {
-        // The node may not know its users yet: who is told nothing tries again.
+        // The node may not have loaded its users yet. Close without a response, so that the client
+        // retries.
         reason = login.failure();
       }
       if (reason != null) {
@@ -627,7 +669,7 @@ final class Connection {
     } catch (IOException e) {
       close();
     } catch (RuntimeException e) {
-      failed("the answer to " + request, e);
+      failed("the response to " + request, e);
       close();
     } finally {
       request.releaseBytes();
@@ -639,7 +681,9 @@ final class Connection {
         || (request instanceof Request kafka && isLogin(kafka.header.apiKey().id));
   }
 
-  /** A step of a login has told who the client is, or that it goes, or neither yet. */
+  /**
+ * Handles the result of an authentication step, which has succeeded, failed or is still in progress.
+ */
   private void answered(LoginSession login) {
     String failure = login.failure();
     KafkaPrincipal user = login.principal();
@@ -663,7 +707,7 @@ final class Connection {
 
   private void loginIsLate() {
     if (loop.isServing()) {
-      closeWithWarning("it did not log in within %d ms".formatted(LOGIN_MS_MAX));
+      closeWithWarning("the client did not authenticate within %d ms".formatted(LOGIN_MS_MAX));
     } else {
       close();
     }
@@ -713,7 +757,9 @@ final class Connection {
     }
   }
 
-  /** What a failed request is answered with; null, and logged, when there is no such answer. */
+  /**
+ * Returns the error response for a failed request. If there is none, logs the failure and returns null.
+ */
   private @Nullable ApiMessage errorResponse(Request request, Throwable failure) {
     Throwable cause =
         failure instanceof CompletionException && failure.getCause() != null
@@ -723,14 +769,14 @@ final class Connection {
     if (cause instanceof ApiException && wantsNone) {
       loop.peerLog.warn(
           peer.getHostString(),
-          "Connection of %s is closed, because a producer with acks=0 hears of a failure only so: %s"
+          "Closing connection from %s to report the failure of a Produce request with acks=0: %s"
               .formatted(peer, cause.getMessage()));
       return null;
     }
     if (cause instanceof ApiException) {
       ApiMessage response = Dispatcher.errorResponse(request.header, request.body, cause);
       if (response == null) {
-        warn(request + " has no answer that says: " + cause.getMessage());
+        warn(request + " failed, and the API has no error response for it: " + cause.getMessage());
       }
       return response;
     }
@@ -738,12 +784,14 @@ final class Connection {
     return null;
   }
 
-  /** Stops reading until the node's request memory has room. */
+  /**
+ * Stops reading until request memory is available.
+ */
   private void awaitMemory() {
     if (!awaitingMemory) {
       awaitingMemory = true;
       updateInterest();
-      // Through the queue even when there is room at once: this must not run within itself.
+      // Always go through the task queue, even if memory is available now, to avoid reentrancy.
       pool.awaitSpace(() -> loop.execute(this::memoryFreed));
     }
   }
@@ -773,15 +821,17 @@ final class Connection {
   }
 
   /**
-   * @param wasWritable whether the selector had reported that the socket has room
-   */
+ * Continues after a write.
+ *
+ * @param wasWritable whether the selector had reported the socket as writable
+ */
   private void onWritten(long written, boolean wasWritable) {
     loop.metrics.bytesOut.add(written);
     if (written > 0 || output.isEmpty()) {
       lastActiveNanos = loop.nowNanos();
       stalledWrites = 0;
     } else if (wasWritable && ++stalledWrites > STALLED_WRITES_MAX) {
-      closeWithWarning("an answer cannot be sent whole: its file is shorter than it was");
+      closeWithWarning("a response cannot be completed, because its log file was truncated");
       return;
     }
     pump();
@@ -825,7 +875,7 @@ final class Connection {
       return;
     }
     if (send.exceptionNow() instanceof IOException e) {
-      log.debug("Connection {} of {} ended: {}", id, peer, e.getMessage());
+      log.debug("Connection {} from {} ended: {}", id, peer, e.getMessage());
     } else {
       failed("sending records", send.exceptionNow());
     }
@@ -839,7 +889,7 @@ final class Connection {
       try {
         ((SocketChannel) key.channel()).shutdownOutput();
       } catch (IOException e) {
-        log.debug("Connection {} of {} ended: {}", id, peer, e.getMessage());
+        log.debug("Connection {} from {} ended: {}", id, peer, e.getMessage());
       }
     }
   }
@@ -886,25 +936,31 @@ final class Connection {
     }
   }
 
-  /** Serves no further request; closes once those that were started are answered. */
+  /**
+ * Stops starting requests, and closes the connection once the in-flight ones have completed.
+ */
   void drain() {
     draining = true;
     frames.drop();
     updateInterest();
   }
 
-  /** Closes because of what the peer sent. */
+  /**
+ * Closes the connection because the peer sent invalid data.
+ */
   private void refuse(String reason) {
     loop.metrics.malformed.increment();
     closeWithWarning("it sent " + reason);
   }
 
-  /** Closes, after what has been answered so far, with one log line. */
+  /**
+ * Flushes the completed responses, logs one warning and closes the connection.
+ */
   void closeWithWarning(String reason) {
     try {
       flush();
     } catch (IOException e) {
-      log.debug("Connection {} of {} ended: {}", id, peer, e.getMessage());
+      log.debug("Connection {} from {} ended: {}", id, peer, e.getMessage());
     }
     warn(reason);
     close();
@@ -912,13 +968,15 @@ final class Connection {
 
   private void warn(String reason) {
     loop.peerLog.warn(
-        peer.getHostString(), "Connection of %s is closed: %s".formatted(peer, reason));
+        peer.getHostString(), "Closing connection from %s: %s".formatted(peer, reason));
   }
 
-  /** Logs that the connection is closed because of the node's own fault. */
+  /**
+ * Logs that the connection is being closed because of an internal error.
+ */
   private void failed(Object what, @Nullable Throwable cause) {
     loop.peerLog.failed(
-        peer.getHostString(), "Connection of %s is closed: %s failed".formatted(peer, what), cause);
+        peer.getHostString(), "Closing connection from %s: %s failed".formatted(peer, what), cause);
   }
 
   void close() {
@@ -954,7 +1012,7 @@ final class Connection {
     try {
       transport.close();
     } catch (IOException e) {
-      log.debug("Closing connection {} of {} failed", id, peer, e);
+      log.debug("Failed to close connection {} from {}", id, peer, e);
     }
     output.clear();
   }

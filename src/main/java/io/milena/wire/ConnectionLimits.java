@@ -4,13 +4,12 @@ import java.net.InetAddress;
 import java.util.Map;
 
 /**
- * How many connections the Kafka listeners take; may change while they serve. Connections that are
- * open already stay.
+ * The connection limits of the Kafka listeners. They can change at run time, which does not affect open connections.
  *
- * @param max {@code max.connections}: while so many are open, new ones wait in the backlog
- * @param perIp {@code max.connections.per.ip}: further ones from the address are closed at once
- * @param perIpOverrides {@code max.connections.per.ip.overrides}: what holds for single addresses
- * @param perSecond {@code max.connection.creation.rate}: faster ones wait in the backlog
+ * @param max {@code max.connections}: at this limit, new connections wait in the backlog
+ * @param perIp {@code max.connections.per.ip}: further connections from the address are closed immediately
+ * @param perIpOverrides {@code max.connections.per.ip.overrides}: the limits for individual addresses
+ * @param perSecond {@code max.connection.creation.rate}: connections above this rate wait in the backlog
  */
 public record ConnectionLimits(
     int max, int perIp, Map<InetAddress, Integer> perIpOverrides, int perSecond) {

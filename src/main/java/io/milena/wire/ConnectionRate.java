@@ -3,8 +3,7 @@ package io.milena.wire;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A limit of connections a second, as a bucket of tokens that holds what one second gives: a burst
- * of that size passes. Not thread-safe.
+ * A token bucket that limits the connection creation rate. It allows a burst of one second's worth of connections. This class is not thread-safe.
  */
 final class ConnectionRate {
 
@@ -13,11 +12,11 @@ final class ConnectionRate {
   private long filledNanos;
 
   /**
-   * Counts a connection.
-   *
-   * @param perSecond the limit as it is now, 1 or more
-   * @return milliseconds that the next one has to wait; 0 while the limit is kept
-   */
+ * Counts a connection.
+ *
+ * @param perSecond the current limit, 1 or more
+ * @return the milliseconds that the next connection must wait, or 0 if the rate is within the limit
+ */
   long count(int perSecond, long nowNanos) {
     double filled = (double) (nowNanos - filledNanos) / TimeUnit.SECONDS.toNanos(1) * perSecond;
     tokens = (used ? Math.min(perSecond, tokens + filled) : perSecond) - 1;

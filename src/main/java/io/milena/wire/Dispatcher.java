@@ -20,7 +20,9 @@ import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.RequestHeader;
 import org.jspecify.annotations.Nullable;
 
-/** From the bytes of a frame to a decoded request and the handler that serves it. Immutable. */
+/**
+ * Decodes request frames and finds their handlers. This class is immutable.
+ */
 final class Dispatcher {
   /** Largest API id that the codec knows. */
   static final int API_ID_MAX =
@@ -34,9 +36,10 @@ final class Dispatcher {
       new PrivateApi[PrivateApi.KEY_MAX - PrivateApi.KEY_MIN + 1];
 
   /**
-   * @throws IllegalArgumentException when two handlers serve one API, one serves versions that the
-   *     codec does not know, or a private one has a key that is not
-   */
+ * Creates a dispatcher.
+ *
+ * @throws IllegalArgumentException if two handlers serve the same API, a handler declares versions that the codec does not support, or an inter-node API's key is out of range
+ */
   Dispatcher(
       Collection<? extends ApiHandler> served, Collection<? extends PrivateApi> servedPrivately) {
     handlers = new ApiHandler[API_ID_MAX + 1];
@@ -62,7 +65,7 @@ final class Dispatcher {
     for (PrivateApi api : servedPrivately) {
       if (!PrivateApi.isPrivate(api.key())) {
         throw new IllegalArgumentException(
-            "The key %d of %s is not a private one".formatted(api.key(), api.name()));
+            "The key %d of %s is outside the inter-node range".formatted(api.key(), api.name()));
       }
       int index = api.key() - PrivateApi.KEY_MIN;
       if (privateApis[index] != null) {
@@ -72,27 +75,29 @@ final class Dispatcher {
     }
   }
 
-  /** The header of the frame that {@code frame}'s remaining bytes are; its position moves on. */
+  /**
+ * Parses the request header at the buffer's position, and advances the position past it.
+ */
   static RequestHeader header(ByteBuffer frame) throws MalformedFrameException {
     int from = frame.position();
     if (frame.remaining() < Short.BYTES) {
-      throw new MalformedFrameException("that is too short for a Kafka request");
+      throw new MalformedFrameException("too short for a Kafka request");
     }
     short apiKey = frame.getShort(from);
     if (!ApiKeys.hasId(apiKey)) {
-      throw new MalformedFrameException("there is no API with the key " + apiKey);
+      throw new MalformedFrameException("unknown API key " + apiKey);
     }
     try {
       return RequestHeader.parse(frame);
     } catch (RuntimeException e) {
       ApiKeys api = ApiKeys.forId(apiKey);
       if (frame.limit() - from < 2 * Short.BYTES) {
-        throw new MalformedFrameException("%s: it ends before its version".formatted(api.name));
+        throw new MalformedFrameException("%s: the frame ends before the API version".formatted(api.name));
       }
       short version = frame.getShort(from + Short.BYTES);
       if (!api.isVersionSupported(version)) {
         throw new MalformedFrameException(
-            "%s v%d: versions %d to %d are known"
+            "%s v%d: only versions %d to %d are known"
                 .formatted(api.name, version, api.oldestVersion(), api.latestVersion()));
       }
       throw new MalformedFrameException(
@@ -100,32 +105,39 @@ final class Dispatcher {
     }
   }
 
-  /** The handler of an API, or null when none serves it. */
+  /**
+ * Returns the handler of a Kafka API, or null if there is none.
+ */
   @Nullable ApiHandler handler(ApiKeys api) {
     return handlers[api.id];
   }
 
-  /** The handler of a private API by its key, or null when none serves it. */
+  /**
+ * Returns the handler of an inter-node API, or null if there is none.
+ */
   @Nullable PrivateApi privateApi(short key) {
     return privateApis[key - PrivateApi.KEY_MIN];
   }
 
-  /** Whether requests of this private key have no answer. */
+  /**
+ * Returns whether the inter-node API with this key is one-way.
+ */
   boolean isOneWay(short key) {
     PrivateApi api = privateApi(key);
     return api != null && api.isOneWay();
   }
 
-  /** Whether requests of this key, private or not, need not wait until the node serves. */
+  /**
+ * Returns whether requests with this API key are handled while the node is starting.
+ */
   boolean isServedAtStart(short key) {
     PrivateApi api = PrivateApi.isPrivate(key) ? privateApi(key) : null;
     return key == PrivateApi.NODE_PROOF || (api != null && api.isServedAtStart());
   }
 
   /**
-   * Decodes the body. What follows it in the frame is ignored, as Kafka does: librdkafka since 2.1
-   * sends three bytes too many when it asks for all topics.
-   */
+ * Decodes a request body. As in Kafka, trailing bytes are ignored, because librdkafka 2.1 and later sends three extra bytes when it requests all topics.
+ */
   static ApiMessage body(RequestHeader header, ByteBuffer frame) throws MalformedFrameException {
     ApiMessage body = header.apiKey().messageType.newRequest();
     try {
@@ -137,12 +149,11 @@ final class Dispatcher {
   }
 
   /**
-   * The error response that the API's own schema has for a failure; null when it has none for this
-   * request.
-   */
+ * Returns the API's error response for a failure, or null if there is none for this request.
+ */
   static @Nullable ApiMessage errorResponse(
       RequestHeader header, ApiMessage request, Throwable error) {
-    // Nobody reads them, and the codec writes no field twice, though it reads them so.
+    // Unknown tagged fields are unused, and the codec reads duplicates but cannot write them.
     request.unknownTaggedFields().clear();
     try {
       ByteBufferAccessor encoded = MessageUtil.toByteBufferAccessor(request, header.apiVersion());
@@ -152,12 +163,14 @@ final class Dispatcher {
               .getErrorResponse(error);
       return response == null ? null : response.data();
     } catch (RuntimeException unexpected) {
-      // Kafka's classes do not expect everything that a client can ask, such as null for a list.
+      // Kafka's request classes fail on some inputs that clients can send, such as a null list.
       return errorOfWhole(header, error);
     }
   }
 
-  /** An answer with nothing but an error; null when errors of the API are those of its items. */
+  /**
+ * Returns a response with only a top-level error, or null if the API has only per-item errors.
+ */
   private static @Nullable ApiMessage errorOfWhole(RequestHeader header, Throwable error) {
     short version = header.apiVersion();
     ApiMessageType api = header.apiKey().messageType;
@@ -177,15 +190,17 @@ final class Dispatcher {
     return response;
   }
 
-  /** What the codec found wrong, for people: its own words, where it has any. */
+  /**
+ * Returns a readable description of a decoding failure, preferring the codec's own message.
+ */
   private static String reason(RuntimeException e) {
     Throwable cause = e.getCause() == null ? e : e.getCause();
     return switch (cause) {
       case BufferUnderflowException _ -> "it ends too early";
       case IndexOutOfBoundsException _, NegativeArraySizeException _, NullPointerException _ ->
-          "a length or a count in it cannot be right";
+          "it contains an invalid length or count";
       default ->
-          cause.getMessage() == null ? "it is not as the protocol defines it" : cause.getMessage();
+          cause.getMessage() == null ? "it does not conform to the protocol" : cause.getMessage();
     };
   }
 }

@@ -7,17 +7,19 @@ import io.milena.wire.transport.TlsContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * By what a node judges who asks it something.
+ * The components with which a node authenticates its peers, and authorizes and throttles requests.
  *
- * @param authorizer says what clients may do
- * @param secret by which it knows the other nodes of its cluster
- * @param nodes by which they must show a certificate besides; null unless the cluster is secured
- * @param quotas say how much of it
+ * @param authorizer decides the permissions of clients
+ * @param secret authenticates the other nodes of the cluster
+ * @param nodes the TLS context with which nodes must also present a certificate, or null unless the cluster is secured
+ * @param quotas the client quotas
  */
 public record Guard(
     Authorizer authorizer, ClusterSecret secret, @Nullable TlsContext nodes, QuotaManager quotas) {
 
-  /** For a cluster whose nodes know each other by its secret alone. */
+  /**
+ * Creates an instance for a cluster whose nodes authenticate with the cluster secret alone.
+ */
   public Guard(Authorizer authorizer, ClusterSecret secret, QuotaManager quotas) {
     this(authorizer, secret, null, quotas);
   }

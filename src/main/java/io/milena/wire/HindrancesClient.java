@@ -30,22 +30,26 @@ import org.apache.kafka.common.Node;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Asks nodes what keeps partitions back that only those know which have them. */
+/**
+ * Collects diagnostics that only individual nodes have, such as why their partitions are stalled.
+ */
 public final class HindrancesClient {
 
   private static final Logger LOG = LoggerFactory.getLogger(HindrancesClient.class);
   private static final int TIMEOUT_MS = 2_000;
 
   /**
-   * What nodes say.
-   *
-   * @param transactions that keep committed readers waiting, the longest first
-   * @param silent ids of those that did not answer within {@value #TIMEOUT_MS} ms, being stuck say
-   */
+ * The combined responses of the nodes.
+ *
+ * @param transactions the transactions that block read_committed consumers, longest first
+ * @param silent the IDs of the nodes that did not respond within {@value #TIMEOUT_MS} ms, for example because they are stuck
+ */
   public record Told(
       List<Hindrance> hindrances, List<LongTransaction> transactions, Set<Integer> silent) {}
 
-  /** Reads an answer. */
+  /**
+ * Decodes a response.
+ */
   private interface Decoder<A> {
     A decode(ByteBuffer body) throws IOException;
   }
@@ -53,11 +57,11 @@ public final class HindrancesClient {
   private HindrancesClient() {}
 
   /**
-   * Asks all of them at once, and waits for their answers.
-   *
-   * @param client asks them
-   * @param nodes a Kafka listener of each, by the node's id; its name may be unresolved
-   */
+ * Queries all given nodes in parallel, and waits for their responses.
+ *
+ * @param client sends the requests
+ * @param nodes a Kafka listener address for each node ID, which may be unresolved
+ */
   public static Told ask(PrivateClient client, Map<Integer, InetSocketAddress> nodes) {
     CompletableFuture<Collection<ProducerReport>> reports =
         CompletableFuture.supplyAsync(
@@ -72,7 +76,9 @@ public final class HindrancesClient {
         silent);
   }
 
-  /** {@link #ask} for a node, which asks all that serve and does not wait. */
+  /**
+ * Runs {@link #ask} asynchronously for all unfenced nodes.
+ */
   public static CompletableFuture<Told> askAll(PrivateClient client, MetadataImage image) {
     Map<Integer, InetSocketAddress> serving = new HashMap<>();
     for (NodeImage each : image.nodes().values()) {
@@ -87,7 +93,9 @@ public final class HindrancesClient {
         task -> Thread.ofVirtual().name("milena-hindrances").start(task));
   }
 
-  /** What nodes know of transactional producers; asked like {@link #ask}. */
+  /**
+ * Returns the transactional producer reports of the nodes that respond.
+ */
   public static Collection<ProducerReport> producers(
       PrivateClient client, Map<Integer, InetSocketAddress> nodes) {
     return ask(
@@ -99,7 +107,9 @@ public final class HindrancesClient {
         .values();
   }
 
-  /** Where clients reach nodes, by their ids; names are looked up when the nodes are asked. */
+  /**
+ * Returns the unresolved client addresses of nodes, by node ID.
+ */
   public static Map<Integer, InetSocketAddress> addresses(Collection<Node> nodes) {
     return nodes.stream()
         .collect(
@@ -107,7 +117,9 @@ public final class HindrancesClient {
                 Node::id, node -> InetSocketAddress.createUnresolved(node.host(), node.port())));
   }
 
-  /** Who uses most of the client quotas, by the node's id; asked like {@link #ask}. */
+  /**
+ * Returns the clients with the highest quota utilization on each node that responds, by node ID.
+ */
   public static Map<Integer, List<QuotaUse>> quotas(
       PrivateClient client, Map<Integer, InetSocketAddress> nodes) {
     return ask(client, nodes, PrivateApi.QUOTA_USES, QuotaUsesApi.VERSION, QuotaUse::decode);
@@ -124,7 +136,9 @@ public final class HindrancesClient {
         QuarantinedLogs::decode);
   }
 
-  /** The answers of those that gave one. */
+  /**
+ * Sends a request to all nodes in parallel, and returns the responses that arrive, by node ID.
+ */
   private static <A> Map<Integer, A> ask(
       PrivateClient client,
       Map<Integer, InetSocketAddress> nodes,
@@ -143,7 +157,7 @@ public final class HindrancesClient {
                   decoder.decode(
                       client.ask(address, api, version, ByteBuffer.allocate(0), TIMEOUT_MS)));
             } catch (IOException failure) {
-              LOG.debug("node {} does not say what keeps it back: {}", id, failure.toString());
+              LOG.debug("Failed to get diagnostics from node {}: {}", id, failure.toString());
             }
           }));
     }

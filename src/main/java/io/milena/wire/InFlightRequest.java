@@ -9,11 +9,9 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request from its start to its answer. One object in three roles, so that a request costs one
- * allocation: what its handler sees of the connection, the callback of the handler's stage, and the
- * task that brings an answer from another thread to the loop.
+ * A request that has been started and whose response has not been sent. To need only one allocation per request, it has three roles: the handler's connection context, the callback of the handler's stage, and the task that passes the result from another thread to the loop.
  *
- * @param <R> what the answer is written from
+ * @param <R> the response type
  */
 abstract sealed class InFlightRequest<R>
     implements ConnectionContext, BiConsumer<R, Throwable>, Runnable
@@ -25,7 +23,9 @@ abstract sealed class InFlightRequest<R>
   @Nullable R response;
   @Nullable Throwable failure;
 
-  /** Whether the answer is known; loop thread only. */
+  /**
+ * Whether the result is available. Accessed only on the loop's thread.
+ */
   boolean complete;
 
   volatile @Nullable String closeReason;
@@ -36,13 +36,19 @@ abstract sealed class InFlightRequest<R>
     this.connection = connection;
   }
 
-  /** Whether it is a Produce request, of which a connection may have several unanswered. */
+  /**
+ * Returns whether this is a Produce request, several of which may be in flight on a connection.
+ */
   abstract boolean isProduce();
 
-  /** Gives back what is held of the request's bytes, if anything. */
+  /**
+ * Releases the request's buffer, if it holds one.
+ */
   abstract void releaseBytes();
 
-  /** Takes the answer from the handler's stage, now or when it comes. */
+  /**
+ * Takes the result of the handler's stage, now or when it completes.
+ */
   final void await(CompletableFuture<? extends R> future) {
     if (future.state() == Future.State.SUCCESS) {
       response = future.resultNow();
@@ -52,7 +58,9 @@ abstract sealed class InFlightRequest<R>
     }
   }
 
-  /** The handler failed instead of returning a stage. */
+  /**
+ * Records that the handler threw an exception instead of returning a stage.
+ */
   final void fail(RuntimeException thrown) {
     failure = thrown;
     complete = true;
@@ -79,7 +87,9 @@ abstract sealed class InFlightRequest<R>
     }
   }
 
-  /** Runs what was to run if the connection ended first. */
+  /**
+ * Runs the tasks that were registered with {@link #onClose}.
+ */
   final void connectionClosed() {
     ArrayList<Runnable> tasks = closeTasks;
     closeTasks = null;

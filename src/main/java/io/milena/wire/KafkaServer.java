@@ -28,10 +28,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The Kafka listeners of a node and the event loops that serve their connections. Thread-safe.
+ * The Kafka listeners of a node and the event loops that serve their connections. This class is thread-safe.
  *
- * <p>{@link #bind} reserves the ports, so that they are known (and taken) before the node is ready;
- * {@link #start} begins to serve.
+ * <p>{@link #bind} reserves the ports, so that they are known before the node is ready. {@link #start} begins serving requests.
  */
 public final class KafkaServer {
   private static final Logger log = LoggerFactory.getLogger(KafkaServer.class);
@@ -68,9 +67,8 @@ public final class KafkaServer {
   }
 
   /**
-   * A thread for each core, while there are TLS handshakes. What waits for one has a bound, as a
-   * connection waits with one step at a time.
-   */
+ * Creates the TLS handshake pool, with one thread per core that terminates when idle. The queue is implicitly bounded, because each connection has at most one task.
+ */
   private static ThreadPoolExecutor handshakeThreads() {
     int count = Runtime.getRuntime().availableProcessors();
     ThreadPoolExecutor threads =
@@ -86,15 +84,14 @@ public final class KafkaServer {
   }
 
   /**
-   * Takes the ports; clients that connect wait until {@link #start}.
-   *
-   * @param handlers at most one for each API; the APIs that are served
-   * @param privateApis at most one for each key; what other nodes may ask
-   * @param guard judges who asks
-   * @param peerSecurity what connections to other nodes begin with
-   * @throws IOException when an address cannot be listened on, with a message that says which and
-   *     what to do
-   */
+ * Binds the ports. Clients that connect wait until {@link #start}.
+ *
+ * @param handlers the Kafka API handlers, at most one per API
+ * @param privateApis the inter-node API handlers, at most one per key
+ * @param guard authorizes and throttles requests
+ * @param peerSecurity secures connections to other nodes
+ * @throws IOException if an address cannot be bound; the message names it and the remedy
+ */
   public static KafkaServer bind(
       List<ListenAddress> addresses,
       Collection<? extends ApiHandler> handlers,
@@ -137,9 +134,8 @@ public final class KafkaServer {
   }
 
   /**
-   * Begins to accept connections, and to serve what nodes ask each other while they start; anything
-   * else waits for {@link #start}.
-   */
+ * Starts accepting connections and serving the inter-node requests that are needed during startup. All other requests wait for {@link #start}.
+ */
   public synchronized void accept() {
     if (!started) {
       started = true;
@@ -148,42 +144,51 @@ public final class KafkaServer {
     }
   }
 
-  /** Begins to serve. */
+  /**
+ * Starts serving all requests.
+ */
   public void start() {
     accept();
     loops.forEach(NetworkLoop::serve);
   }
 
-  /** The ports listened on, by listener name, in the order of the addresses. */
+  /**
+ * Returns the bound ports by listener name, in the order of the addresses.
+ */
   public Map<String, Integer> ports() {
     Map<String, Integer> ports = new LinkedHashMap<>();
     acceptors.forEach(acceptor -> ports.put(acceptor.listenerName(), acceptor.port()));
     return ports;
   }
 
-  /** The event loops, for those who run their work on them. */
+  /**
+ * Returns the event loops, for components that run their work on them.
+ */
   public List<NetworkLoop> loops() {
     return List.copyOf(loops);
   }
 
-  /** The counters of the listeners. */
+  /**
+ * Returns a snapshot of the listeners' metrics.
+ */
   public WireMetrics.Snapshot metrics() {
     long nowMs = TimeUnit.NANOSECONDS.toMillis(clock.monotonicNanos());
     return metrics.snapshot(pool.usedBytes(), quotas.mostUsed(nowMs));
   }
 
-  /** Has {@link #metrics} tell of a client of another port that has to wait for its quota. */
+  /**
+ * Adds a throttled client of another port to the {@link #metrics}.
+ */
   public void countThrottle(QuotaType type, int waitMs) {
     metrics.countThrottle(type, waitMs);
   }
 
   /**
-   * Accepts no more, answers the requests that were started, and closes each connection as soon as
-   * that is done.
-   *
-   * @param timeoutMs after which connections are closed all the same
-   * @return completes when everything is closed
-   */
+ * Stops accepting connections, completes the in-flight requests, and closes each connection once it has none.
+ *
+ * @param timeoutMs the time after which the remaining connections are closed anyway
+ * @return a future that completes when everything is closed
+ */
   public CompletableFuture<@Nullable Void> stop(long timeoutMs) {
     synchronized (this) {
       if (!stopped) {
@@ -198,12 +203,16 @@ public final class KafkaServer {
         loops.stream().map(NetworkLoop::ended).toArray(CompletableFuture<?>[]::new));
   }
 
-  /** Buffers that have not come back; 0 once everything has stopped. */
+  /**
+ * Returns the number of unreleased buffers, which is 0 once the server has stopped.
+ */
   int outstandingBuffers() {
     return pool.outstanding();
   }
 
-  /** Other limits of new connections from now on. */
+  /**
+ * Replaces the limits for new connections.
+ */
   public void limit(ConnectionLimits newest) {
     synchronized (this) {
       limits = newest;
@@ -215,15 +224,16 @@ public final class KafkaServer {
     return connections < limits.max() && files.hasRoomForConnection();
   }
 
-  /** One more was accepted; milliseconds that the next one has to wait. */
+  /**
+ * Counts an accepted connection, and returns the milliseconds to wait before accepting the next one.
+ */
   synchronized long waitAfterConnectionMs() {
     return rate.count(limits.perSecond(), clock.monotonicNanos());
   }
 
   /**
-   * An acceptor stopped accepting because {@code max.connections} are open, or as many as leave
-   * enough files for everything else.
-   */
+ * Called when an acceptor has paused because {@code max.connections} or the file descriptor budget for connections is reached.
+ */
   void backlogged() {
     boolean room;
     boolean wasShortOfFiles;
@@ -236,13 +246,11 @@ public final class KafkaServer {
     if (isShortOfFiles) {
       if (!wasShortOfFiles) {
         log.warn(
-            "{} connections are open, which leaves no files for more: new ones wait. Raise the"
-                + " limit of open files (ulimit -n, LimitNOFILE), which is {}, and restart the"
-                + " node",
+            "{} connections are open, and new ones must wait because there are no file descriptors for more. Increase the open file limit (ulimit -n, LimitNOFILE), which is {}, and restart the node",
             files.connectionsMax(),
             files.limit());
       }
-      // Also those of the HTTP port count, of which nobody tells here.
+      // HTTP connections count too, and there is no notification when they close, so poll.
       loops.getFirst().schedule(Acceptor.RETRY_MS, this::resumeAccepting);
     } else if (room) {
       resumeAccepting();
@@ -259,7 +267,9 @@ public final class KafkaServer {
     acceptors.forEach(acceptor -> acceptor.accepting(true));
   }
 
-  /** Gives a new connection to a loop, or closes it. On an acceptor's thread. */
+  /**
+ * Assigns a new connection to a loop, or closes it. Called on an acceptor's thread.
+ */
   void accepted(SocketChannel channel, ListenAddress listener) throws IOException {
     InetSocketAddress peer;
     try {
@@ -297,7 +307,7 @@ public final class KafkaServer {
       metrics.connectionsRefused.increment();
       peerLog.warn(
           peer.getHostString(),
-          "Connection of %s is closed: %d of its address are open, as max.connections.per.ip allows"
+          "Closing connection from %s: its address already has the %d connections that max.connections.per.ip allows"
               .formatted(peer, ofPeerMax));
       channel.close();
       return;
@@ -307,7 +317,7 @@ public final class KafkaServer {
     if (loop == null) {
       peerLog.warn(
           peer.getHostString(),
-          "Connection of %s is closed: no network thread is left; restart the node"
+          "Closing connection from %s: all network threads have terminated; restart the node"
               .formatted(peer));
       closeQuietly(channel);
       released(peer);
@@ -328,17 +338,19 @@ public final class KafkaServer {
     try {
       channel.close();
     } catch (IOException e) {
-      log.debug("A channel could not be closed", e);
+      log.debug("Failed to close a channel", e);
     }
   }
 
-  /** The loop with the fewest connections, in turn among equals; null when all have ended. */
+  /**
+ * Returns the loop with the fewest connections, breaking ties round-robin, or null if all loops have terminated.
+ */
   private @Nullable NetworkLoop loopForNext(long id) {
     int first = (int) (id % loops.size());
     NetworkLoop best = null;
     for (int i = 0; i < loops.size(); i++) {
       NetworkLoop loop = loops.get((first + i) % loops.size());
-      // One that has ended has no connections and would be taken for the idlest.
+      // A terminated loop has no connections, and would otherwise always be chosen.
       if (!loop.ended().isDone()
           && (best == null || loop.connectionCount() < best.connectionCount())) {
         best = loop;

@@ -1,12 +1,12 @@
 package io.milena.wire;
 
 /**
- * Where a listener accepts connections.
+ * The address on which a listener accepts connections.
  *
- * @param listenerName as in {@code advertised.listeners}
- * @param host name or address of the interface to bind; empty for all of them
- * @param port 0 for any free one
- * @param security what it asks of its connections
+ * @param listenerName the listener name, as in {@code advertised.listeners}
+ * @param host the name or address of the interface to bind, or an empty string for all interfaces
+ * @param port the port, or 0 for any free port
+ * @param security the listener's encryption and authentication
  */
 public record ListenAddress(String listenerName, String host, int port, ListenerSecurity security) {
 
@@ -16,7 +16,9 @@ public record ListenAddress(String listenerName, String host, int port, Listener
     }
   }
 
-  /** Of a listener that serves whoever connects. */
+  /**
+ * Creates the address of a listener without encryption or authentication.
+ */
   public ListenAddress(String listenerName, String host, int port) {
     this(listenerName, host, port, ListenerSecurity.NONE);
   }

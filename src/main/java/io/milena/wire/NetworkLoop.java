@@ -34,42 +34,51 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One thread with one selector: it reads, serves and writes its connections, runs the tasks that
- * are handed to it, and keeps timers. A task handed over from the loop's own thread needs no
- * wake-up and runs before the thread waits for sockets again, after the connections that were ready
- * have been read; answers that become known by then go out with one write a connection.
+ * An event loop: one thread with one selector that reads, serves and writes its connections, and runs submitted tasks and timers. A task submitted from the loop's own thread needs no wakeup. It runs after the ready connections have been read and before the next select. The responses that have completed by then are sent with one write per connection.
  *
- * <p>A step of the loop must not access files. It passes such work to {@link DiskTasks#run}, and
- * the loop runs it after the step. If that work blocks, another thread continues the loop (see
- * {@link LoopThreads}), so all pending work is kept in fields and never in local variables.
+ * <p>A step of the loop must not access files. It passes such work to {@link DiskTasks#run}, and the loop runs it after the step. If that work blocks, another thread continues the loop (see {@link LoopThreads}), so all pending work is stored in fields and never in local variables.
  *
- * <p>The queue of tasks has no bound of its own. A task belongs to a connection, to a request under
- * way or to its timer, each of which has a few queued at most; so the queue is bounded by {@link
- * Connection#IN_FLIGHT_MAX} times the connections, of which {@code max.connections} are let in.
+ * <p>The task queue has no explicit bound. Each task belongs to a connection, an in-flight request or its timer, and each of those queues only a few. The queue length is therefore proportional to {@link Connection#IN_FLIGHT_MAX} times {@code max.connections} at most.
  */
 public final class NetworkLoop implements Executor {
-  /** Read by all connections of the loop, one after the other. */
+  /**
+ * The size of the read buffer that all connections of the loop share.
+ */
   static final int READ_BUFFER_BYTES = 256 * 1024;
 
-  /** Tasks that run before sockets are looked at again. */
+  /**
+ * The maximum number of tasks that run before the sockets are polled again.
+ */
   private static final int TASKS_MAX = 4096;
 
-  /** How often connections are checked for idleness, at least four times in the idle time. */
+  /**
+ * The maximum interval between idle checks. There are at least four checks per idle timeout.
+ */
   private static final long IDLE_CHECK_MS_MAX = 10_000;
 
-  /** So many connections may always wait to be served. */
+  /**
+ * The lower bound of the limit on connections that have not yet authenticated or sent a request.
+ */
   static final int STRANGERS_MIN = 256;
 
-  /** Twice what one may hold in the midst of a handshake or a login. */
+  /**
+ * Twice the heap that a connection can use during a TLS handshake or authentication.
+ */
   private static final int HEAP_BYTES_PER_STRANGER = 64 * 1024;
 
-  /** Each of them for so long, however many there are. */
+  /**
+ * The grace period during which a new connection is not closed, even if that limit is exceeded.
+ */
   static final long STRANGER_MS = 1_000;
 
-  /** How long clients wait for a node that is starting: as long as Kafka's wait for an answer. */
+  /**
+ * How long clients may wait for a node that is starting, which equals Kafka's default request timeout.
+ */
   private static final long UNSERVED_MS_MAX = 30_000;
 
-  /** What clients that have not logged in may have begun to send. */
+  /**
+ * The memory budget for the requests of unauthenticated clients.
+ */
   private static final long BEFORE_LOGIN_BYTES_MAX = 16L * 1024 * 1024;
 
   private static final Logger log = LoggerFactory.getLogger(NetworkLoop.class);
@@ -83,10 +92,14 @@ public final class NetworkLoop implements Executor {
   final WireMetrics metrics;
   final ResponseBatch batch;
 
-  /** Where TLS handshakes compute. */
+  /**
+ * Runs the computations of TLS handshakes.
+ */
   final Executor handshakes;
 
-  /** What connections to other nodes begin with. */
+  /**
+ * Secures connections to other nodes.
+ */
   final PeerSecurity peerSecurity;
 
   final DiskTasks diskTasks;
@@ -105,7 +118,9 @@ public final class NetworkLoop implements Executor {
   private final Timers timers = new Timers();
   private final Set<Connection> connections = new HashSet<>();
 
-  /** Of those, who has not had a request served yet; who has waited longest is the first. */
+  /**
+ * The connections that have not yet authenticated or sent a request, oldest first.
+ */
   private final LinkedHashSet<Connection> strangers = new LinkedHashSet<>();
 
   private final int strangersMax;
@@ -121,7 +136,9 @@ public final class NetworkLoop implements Executor {
   private boolean draining;
   private boolean stopping;
 
-  /** Whether the thread waits in the selector, or is about to; whoever clears it wakes it. */
+  /**
+ * Whether the thread is blocked in the selector or about to be. The thread that clears it must wake the selector.
+ */
   private final AtomicBoolean asleep = new AtomicBoolean();
 
   private volatile int connectionCount;
@@ -160,7 +177,9 @@ public final class NetworkLoop implements Executor {
     this.threads = new LoopThreads(name, this::run, this, diskTasks);
   }
 
-  /** The loop whose thread this is; null on any other thread. */
+  /**
+ * Returns the loop that runs on the current thread, or null.
+ */
   public static @Nullable NetworkLoop currentLoop() {
     return LoopThreads.currentLoop() instanceof NetworkLoop current ? current : null;
   }
@@ -171,9 +190,8 @@ public final class NetworkLoop implements Executor {
   }
 
   /**
-   * Runs a task on the loop's thread, in order with other tasks from the same thread. From any
-   * thread. After the loop has ended tasks are dropped.
-   */
+ * Runs a task on the loop's thread. Tasks from the same thread run in order. May be called from any thread. Tasks are dropped after the loop has terminated.
+ */
   @Override
   public void execute(Runnable task) {
     if (isCurrent()) {
@@ -187,11 +205,10 @@ public final class NetworkLoop implements Executor {
   }
 
   /**
-   * Runs a task on the loop's thread after a delay; cancelling is for that thread only. From any
-   * thread.
-   *
-   * @param delayMs 0 or more
-   */
+ * Runs a task on the loop's thread after a delay. May be called from any thread, but the timer may be cancelled only on the loop's thread.
+ *
+ * @param delayMs the delay in milliseconds, 0 or more
+ */
   public TimerTask schedule(long delayMs, Runnable task) {
     if (isCurrent()) {
       return timers.schedule(deadline(delayMs), task);
@@ -217,7 +234,9 @@ public final class NetworkLoop implements Executor {
     return threads.round();
   }
 
-  /** Connections served by this loop, from any thread. */
+  /**
+ * Returns the number of connections that this loop serves. May be called from any thread.
+ */
   public int connectionCount() {
     return connectionCount;
   }
@@ -226,22 +245,30 @@ public final class NetworkLoop implements Executor {
     return clock.monotonicNanos() + TimeUnit.MILLISECONDS.toNanos(delayMs);
   }
 
-  /** The monotonic clock as it was when this round began. */
+  /**
+ * Returns the monotonic time at the start of this round.
+ */
   long nowNanos() {
     return nowNanos;
   }
 
-  /** The same clock as it is now. */
+  /**
+ * Returns the current monotonic time.
+ */
   long nanos() {
     return clock.monotonicNanos();
   }
 
-  /** {@link #nowNanos()} in milliseconds. */
+  /**
+ * Returns {@link #nowNanos()} in milliseconds.
+ */
   long nowMs() {
     return TimeUnit.NANOSECONDS.toMillis(nowNanos);
   }
 
-  /** Time since an instant of {@link #nowNanos()}, now and not as of this round. */
+  /**
+ * Returns the time from an earlier value of {@link #nowNanos()} to the current time.
+ */
   long nanosSince(long instant) {
     return clock.monotonicNanos() - instant;
   }
@@ -271,14 +298,15 @@ public final class NetworkLoop implements Executor {
   }
 
   /**
-   * Registers the channel of an acceptor or of a connection to another node; its ready operations
-   * run the attachment. On any thread.
-   */
+ * Returns the selector with which acceptors and connections to other nodes register. The loop runs a key's attachment when the key is ready. May be called from any thread.
+ */
   Selector selector() {
     return selector;
   }
 
-  /** Serves a connection from now on; on the loop's thread. */
+  /**
+ * Starts serving a connection. Must be called on the loop's thread.
+ */
   void adopt(SocketChannel channel, long id, InetSocketAddress peer, ListenAddress listener)
       throws IOException {
     SelectionKey key = channel.register(selector, SelectionKey.OP_READ);
@@ -308,23 +336,24 @@ public final class NetworkLoop implements Executor {
   }
 
   /**
-   * Half of the connections there may be: who opens them and says nothing, or does not log in, must
-   * not keep everybody else out.
-   */
+ * Returns this loop's limit on connections that have not yet authenticated or sent a request. They may use at most half of the connection limit, so that they cannot lock out other clients.
+ */
   private static int strangersMax(WireConfig config) {
     int all = Math.min(config.connections().max(), FileBudget.ofProcess().connectionsMax());
     int held = (int) (Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_STRANGER);
     return Math.max(STRANGERS_MIN, Math.min(all / 2, held)) / config.networkThreads();
   }
 
-  /** Those that have long had their time; a burst of clients is served first. */
+  /**
+ * Closes the oldest connections above that limit. Those within the grace period are spared, so that a burst of clients is served.
+ */
   private void closeStrangers() {
     long since = clock.monotonicNanos() - TimeUnit.MILLISECONDS.toNanos(STRANGER_MS);
     while (strangers.size() > strangersMax && strangers.getFirst().isOpenSince(since)) {
       strangers
           .getFirst()
           .closeWithWarning(
-              "it has not asked for anything, or not logged in, and %d others have come since"
+              "the client has not authenticated or sent a request, and %d newer connections are waiting"
                   .formatted(strangersMax));
     }
     isClosingStrangers = strangers.size() > strangersMax;
@@ -333,7 +362,9 @@ public final class NetworkLoop implements Executor {
     }
   }
 
-  /** A connection has logged in, or sent its first request where nobody has to. */
+  /**
+ * Exempts a connection from that limit after it has authenticated or, without SASL, sent its first request.
+ */
   void isKnown(Connection connection) {
     strangers.remove(connection);
   }
@@ -353,7 +384,9 @@ public final class NetworkLoop implements Executor {
     peers.remove(peer);
   }
 
-  /** Whether the loop takes no new connections to other nodes any more. */
+  /**
+ * Returns whether the loop is shutting down and opens no new connections to other nodes.
+ */
   boolean isDraining() {
     return draining;
   }
@@ -367,9 +400,8 @@ public final class NetworkLoop implements Executor {
   }
 
   /**
-   * Who waits for the node to serve may have given up since, which nobody hears of a connection
-   * that is not read.
-   */
+ * Closes connections that have waited too long for startup. Their clients may have disconnected, which goes unnoticed while a socket is not read.
+ */
   private void closeUnserved() {
     if (!serving) {
       closeIdleFor(UNSERVED_MS_MAX);
@@ -378,12 +410,16 @@ public final class NetworkLoop implements Executor {
     }
   }
 
-  /** Whether the node serves; until then connections keep most of what they are asked. */
+  /**
+ * Returns whether startup is complete. Until then, connections defer most requests.
+ */
   boolean isServing() {
     return serving;
   }
 
-  /** Serves what has come, and from now on what comes. */
+  /**
+ * Starts serving all requests, including the deferred ones.
+ */
   void serve() {
     execute(() -> {
       serving = true;
@@ -391,12 +427,16 @@ public final class NetworkLoop implements Executor {
     });
   }
 
-  /** Completes when the thread has ended and given its memory back. */
+  /**
+ * Returns a future that completes when the thread has terminated and released its memory.
+ */
   CompletableFuture<@Nullable Void> ended() {
     return ended;
   }
 
-  /** Answers what was started, closes the connections, and ends; at the deadline in any case. */
+  /**
+ * Completes the in-flight requests, closes the connections and terminates, at the latest after the timeout.
+ */
   void drainAndStop(long timeoutMs) {
     execute(() -> {
       draining = true;
@@ -407,15 +447,17 @@ public final class NetworkLoop implements Executor {
   }
 
   private void closePeers() {
-    List.copyOf(peers).forEach(peer -> runGuarded(() -> peer.close("this node stops")));
+    List.copyOf(peers).forEach(peer -> runGuarded(() -> peer.close("this node is shutting down")));
   }
 
-  /** Runs a task of someone else; what it throws does not end the loop. */
+  /**
+ * Runs a task, and logs anything that it throws instead of terminating the loop.
+ */
   void runGuarded(Runnable task) {
     try {
       task.run();
     } catch (Throwable e) {
-      // Even an Error: the other connections of this loop have no part in it.
+      // Catch Errors too, so that the loop's other connections are not affected.
       log.error("A task on the network thread failed", e);
     }
   }
@@ -430,7 +472,7 @@ public final class NetworkLoop implements Executor {
     long idleNanos = TimeUnit.MILLISECONDS.toNanos(idleMs);
     for (Connection connection : List.copyOf(connections)) {
       if (connection.isIdleSince(nowNanos - idleNanos)) {
-        log.debug("Connection {} of {} was idle too long", connection.id, connection.peer);
+        log.debug("Closing idle connection {} from {}", connection.id, connection.peer);
         connection.close();
       }
     }
@@ -445,7 +487,7 @@ public final class NetworkLoop implements Executor {
         runRound();
       }
     } catch (IOException | RuntimeException | Error e) {
-      log.error("The network thread {} has ended; its connections are closed", name, e);
+      log.error("Network thread {} terminated; closing its connections", name, e);
     }
     end();
   }
@@ -471,7 +513,7 @@ public final class NetworkLoop implements Executor {
     }
     long waitNanos = timers.nanosToNext(nowNanos);
     asleep.set(true);
-    // Whoever adds a task after this check sees the flag and wakes the selector.
+    // A thread that adds a task after this check sees the flag and wakes the selector.
     if (waitNanos <= 0 || !remoteTasks.isEmpty()) {
       asleep.set(false);
       selector.selectNow(addReadyKey);
@@ -495,7 +537,8 @@ public final class NetworkLoop implements Executor {
       long since = connection.throttle.beginWork();
       connection.onReady();
       threads.runDiskTasks();
-      // Now, so that the request memory counts a buffer that requests have kept.
+      // Do this now, so that a buffer that requests have retained counts against the request
+      // memory.
       renewReadBufferIfKept();
       connection.throttle.endWork(since);
     } else if (key.isValid() && key.attachment() instanceof Runnable other) {
@@ -541,17 +584,18 @@ public final class NetworkLoop implements Executor {
     stopping = true;
     draining = true;
     try {
-      // Each on its own: whatever one of them throws, the others are closed and memory comes back.
+      // Guard each step, so that one failure does not prevent closing the rest and releasing
+      // memory.
       closePeers();
       List.copyOf(connections).forEach(connection -> runGuarded(connection::close));
       threads.runDiskTasks();
-      // Late answers give their memory back; nothing else of them matters any more.
+      // Run late completions only so that they release their memory.
       runTasks();
       runGuarded(readBuffer::release);
       runGuarded(batch::close);
       selector.close();
     } catch (IOException | RuntimeException | Error e) {
-      log.warn("A selector could not be closed", e);
+      log.warn("Failed to close a selector", e);
     }
     // Always completed, so that no connection is assigned to a loop that has no thread.
     ended.complete(null);

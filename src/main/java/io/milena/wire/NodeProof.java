@@ -15,27 +15,30 @@ import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The private request by which a connection says that a node speaks: for itself, or for a client of
- * its own, whose rights then count. It has no answer, and holds for what follows it. Version 0:
+ * The one-way inter-node request that authenticates a connection as coming from a node. The node acts either for itself or on behalf of one of its clients, whose permissions then apply. The identity applies to all following requests. Version 0 has this format:
  *
  * <pre>
- * proof                 32 bytes, see {@link ClusterSecret#proof}
- * principal             int16 length | UTF-8: TYPE:NAME; length 0 when the node speaks for itself
- * address of the client int8 length | 4 or 16 bytes
- * custom principal      the remaining bytes, if any: see {@link Authorizer#serialize}
+ * proof             32 bytes, see {@link ClusterSecret#proof}
+ * principal         int16 length | UTF-8: TYPE:NAME; length 0 if the node acts for itself
+ * client address    int8 length | 4 or 16 bytes
+ * custom principal  the remaining bytes, if any: see {@link Authorizer#serialize}
  * </pre>
  *
- * @param client whom the node speaks for; null for itself
+ * @param client the client on whose behalf the node acts, or null for the node itself
  */
 record NodeProof(@Nullable Client client) {
 
   static final short VERSION = 0;
 
-  /** Somebody whose request a node passes on. */
+  /**
+ * A client whose requests a node forwards.
+ */
   @SuppressWarnings("ArrayRecordComponent") // passed on, never compared
   record Client(KafkaPrincipal principal, InetAddress address, byte[] serialized) {}
 
-  /** A frame with it, ready to be sent. */
+  /**
+ * Encodes this request as a size-prefixed frame.
+ */
   ByteBuffer frame(ClusterSecret secret) {
     byte[] name =
         client == null
@@ -66,16 +69,15 @@ record NodeProof(@Nullable Client client) {
   }
 
   /**
-   * Reads the body.
-   *
-   * @throws MalformedFrameException where it does not prove what it says
-   */
+ * Decodes and verifies a request body.
+ *
+ * @throws MalformedFrameException if it is malformed or the proof does not match the secret
+ */
   static NodeProof read(short version, ByteBuffer body, ClusterSecret secret)
       throws MalformedFrameException {
     if (version != VERSION || !secret.isProvedBy(body)) {
       throw new MalformedFrameException(
-          "it says that it is a node of this cluster, and does not know the cluster's secret. Is it"
-              + " one of another cluster, whose addresses are out of date?");
+          "the peer claims to be a node of this cluster, but does not know the cluster's secret. Is it a node of another cluster with outdated addresses?");
     }
     try {
       byte[] name = new byte[body.getShort()];
@@ -98,7 +100,7 @@ record NodeProof(@Nullable Client client) {
         | NegativeArraySizeException
         | IndexOutOfBoundsException
         | UnknownHostException e) {
-      throw new MalformedFrameException("a node's proof that cannot be read");
+      throw new MalformedFrameException("malformed node authentication request");
     }
   }
 }

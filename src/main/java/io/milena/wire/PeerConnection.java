@@ -24,38 +24,39 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A connection that this node opened to another, for private requests (see {@link
- * io.milena.wire.handler.PrivateApi}): requests out, answers in, in the same order. Lives on one
- * event loop; every method runs on its thread. It is opened once: who wants to try again opens
- * another.
+ * An outgoing connection to another node for inter-node requests (see {@link io.milena.wire.handler.PrivateApi}). Responses arrive in request order. It is confined to one event loop, and every method runs on that loop's thread. It cannot be reopened; to retry, create a new one.
  *
- * <p>Answers are handed over where they were read, see {@link FrameReader}. Requests that the
- * socket does not take wait in memory: nothing bounds them but the sender, who looks at {@link
- * #hasUnsent} first.
+ * <p>Responses are passed to the listener without copying; see {@link FrameReader}. Requests that the socket does not accept are queued without a bound, so the sender must check {@link #hasUnsent} first.
  */
 public final class PeerConnection implements Runnable {
 
-  /** What becomes of the connection. Everything is called on the loop's thread. */
+  /**
+ * Receives the connection's events. All methods are called on the loop's thread.
+ */
   public interface Listener {
-    /** Requests can be sent. */
+    /**
+ * Called when requests can be sent.
+ */
     void connected();
 
     /**
-     * An answer came.
-     *
-     * @param body of the answer, from its position to its limit
-     * @param memory that the body lies in: retained by who needs it after this call
-     */
+ * Called for each response.
+ *
+ * @param body the response body, from position to limit
+ * @param memory the buffer that holds the body, which must be retained if it is needed after this call
+ */
     void answered(int correlationId, ByteBuffer body, ReceivedBytes memory);
 
-    /** The socket has taken all requests that waited: see {@link PeerConnection#hasUnsent}. */
+    /**
+ * Called when all queued requests have been written; see {@link PeerConnection#hasUnsent}.
+ */
     void drained();
 
     /**
-     * The connection has ended, or could not be opened; nothing else is called after it.
-     *
-     * @param reason one clause, for the log
-     */
+ * Called when the connection has closed or could not be opened. No other call follows.
+ *
+ * @param reason a clause for the log
+ */
     void closed(String reason);
   }
 
@@ -97,18 +98,17 @@ public final class PeerConnection implements Runnable {
   }
 
   /**
-   * Begins to connect.
-   *
-   * @param address of a Kafka listener of the other node, resolved, with the name by which it was
-   *     found
-   * @param answerMaxBytes largest answer taken, with its header
-   * @throws IOException when it cannot even begin; the listener is told nothing then
-   */
+ * Starts connecting.
+ *
+ * @param address the resolved address of the other node's Kafka listener, including its host name
+ * @param answerMaxBytes the maximum response size, including the header
+ * @throws IOException if the attempt cannot be started, in which case the listener is not called
+ */
   public static PeerConnection connect(
       NetworkLoop loop, InetSocketAddress address, int answerMaxBytes, Listener listener)
       throws IOException {
     if (loop.isDraining()) {
-      throw new IOException("this node stops");
+      throw new IOException("this node is shutting down");
     }
     SocketChannel channel = SocketChannel.open();
     try {
@@ -128,28 +128,32 @@ public final class PeerConnection implements Runnable {
       return connection;
     } catch (UnresolvedAddressException e) {
       channel.close();
-      throw new IOException("the name " + address.getHostString() + " is not known", e);
+      throw new IOException("the host name " + address.getHostString() + " cannot be resolved", e);
     } catch (IOException | RuntimeException e) {
       channel.close();
       throw e;
     }
   }
 
-  /** Whether requests wait for the socket to take them. */
+  /**
+ * Returns whether requests are queued because the socket has not accepted them.
+ */
   public boolean hasUnsent() {
     return !output.isEmpty();
   }
 
-  /** When the peer was heard of last, by the loop's monotonic clock; at first, the creation. */
+  /**
+ * Returns the monotonic time of the last read from the peer or, before that, of the connection's creation.
+ */
   public long lastHeardNanos() {
     return lastHeardNanos;
   }
 
   /**
-   * Sends a request; does nothing once the connection has ended.
-   *
-   * @param body is copied
-   */
+ * Sends a request, or does nothing if the connection is not open.
+ *
+ * @param body the request body, which is copied
+ */
   public void send(short apiKey, short version, int correlationId, ByteBuffer body) {
     if (closed || !connected) {
       return;
@@ -173,7 +177,7 @@ public final class PeerConnection implements Runnable {
     try {
       write();
     } catch (IOException e) {
-      // Not from within the caller, who is not prepared for the end.
+      // Close later, because the caller does not expect a reentrant callback.
       loop.execute(() -> close(reason(e)));
     }
   }
@@ -210,8 +214,8 @@ public final class PeerConnection implements Runnable {
     } catch (IOException e) {
       close(reason(e));
     } catch (RuntimeException | Error e) {
-      log.error("The connection to {} is closed: serving it failed", address, e);
-      close("serving it failed");
+      log.error("Closing the connection to {} after an unexpected error", address, e);
+      close("an unexpected error occurred");
     }
   }
 
@@ -263,7 +267,7 @@ public final class PeerConnection implements Runnable {
   private void read() throws IOException {
     long count = frames.read(transport, loop.readBuffer(), NetworkLoop.READ_BUFFER_BYTES, true);
     if (count < 0) {
-      close("it was closed by the other node");
+      close("the other node closed the connection");
       return;
     }
     loop.metrics.bytesIn.add(count);
@@ -271,14 +275,16 @@ public final class PeerConnection implements Runnable {
     take();
   }
 
-  /** Hands over the answers that have come whole. */
+  /**
+ * Passes the complete responses to the listener.
+ */
   private void take() throws IOException {
     try {
       while (frames.hasNext()) {
         int from = frames.frameFrom();
         int sizeBytes = frames.frameBytes();
         if (sizeBytes < ANSWER_HEADER_BYTES) {
-          throw new MalformedFrameException("an answer of " + sizeBytes + " bytes");
+          throw new MalformedFrameException("a response of only " + sizeBytes + " bytes");
         }
         PooledBuffer memory = frames.memory();
         ByteBuffer answer = memory.bytes.duplicate().clear().limit(from + sizeBytes).position(from);
@@ -294,7 +300,9 @@ public final class PeerConnection implements Runnable {
     frames.keep();
   }
 
-  /** Ends the connection; the listener is told the reason. Does nothing the second time. */
+  /**
+ * Closes the connection and passes the reason to the listener. This method is idempotent.
+ */
   public void close(String reason) {
     if (closed) {
       return;
@@ -307,7 +315,7 @@ public final class PeerConnection implements Runnable {
     try {
       transport.close();
     } catch (IOException e) {
-      log.debug("Closing the connection to {} failed", address, e);
+      log.debug("Failed to close the connection to {}", address, e);
     }
     output.clear();
     frames.drop();

@@ -12,21 +12,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Warnings about peers: of one address, the first {@link #BURST_MAX} of an interval each get their
- * line, the rest are counted and told at its end, by their number and the last of them. So every
- * connection of a client that goes wrong is named, and one that reconnects in a loop does not fill
- * the disk: where an interval was more than a burst, the next ones are one line each, until one is
- * quiet. Thread-safe.
+ * Logs warnings about peers, with a rate limit per address. The first {@link #BURST_MAX} warnings in an interval are logged individually. The rest are summarized at the end of the interval by their count and the last message. Further intervals then get only a summary line, until one has no warnings. Every failed connection is thus normally logged, but a client in a reconnect loop cannot fill the disk. This class is thread-safe.
  */
 public final class PeerLog {
   public static final long INTERVAL_MS = 10_000;
 
-  /** Warnings about one address that are logged one by one within an interval. */
+  /**
+ * The number of warnings about one address that are logged individually in an interval.
+ */
   static final int BURST_MAX = 20;
 
   private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(INTERVAL_MS);
 
-  /** Addresses remembered; the one warned about first is forgotten first, with its count. */
+  /**
+ * The maximum number of tracked addresses. The oldest is evicted first, together with its count.
+ */
   static final int ADDRESSES_MAX = 1024;
 
   private static final Logger log = LoggerFactory.getLogger("io.milena.wire");
@@ -34,7 +34,9 @@ public final class PeerLog {
   private final Clock clock;
   private final Consumer<Runnable> afterInterval;
 
-  /** Places in the code, so no more than it has. */
+  /**
+ * The code locations whose stack trace has been logged. The size of the code bounds this set.
+ */
   private final Set<String> traced = ConcurrentHashMap.newKeySet();
 
   private final Map<String, Interval> intervals =
@@ -46,15 +48,18 @@ public final class PeerLog {
       };
 
   /**
-   * @param afterInterval runs a task once, {@link #INTERVAL_MS} later; should it forget to, the
-   *     next warning makes up for it
-   */
+ * Creates a log.
+ *
+ * @param afterInterval runs a task once after {@link #INTERVAL_MS}. If it fails to, a later warning starts a new interval.
+ */
   public PeerLog(Clock clock, Consumer<Runnable> afterInterval) {
     this.clock = clock;
     this.afterInterval = afterInterval;
   }
 
-  /** Logs a warning, or counts it when there were many about this address a moment ago. */
+  /**
+ * Logs a warning, or only counts it if the address has exceeded its rate limit.
+ */
   public void warn(String address, String message) {
     boolean isLogged;
     boolean isFirstCounted;
@@ -77,9 +82,8 @@ public final class PeerLog {
   }
 
   /**
-   * The same about a failure of the node's own, with the stack trace once for each place that
-   * failures come from: who finds one can repeat it at will.
-   */
+ * Logs an internal error. The stack trace is logged only once per code location, because a client that triggers the error could repeat it at will.
+ */
   void failed(String address, String message, @Nullable Throwable cause) {
     if (cause != null && traced.add(place(cause))) {
       log.error("{}", message, cause);
@@ -97,7 +101,7 @@ public final class PeerLog {
     long now = clock.monotonicNanos();
     Interval interval = intervals.get(address);
     if (interval != null) {
-      // What was counted is told within two intervals of the first line, unless that was forgotten.
+      // The summary is due within two intervals of the first line, unless its task was lost.
       long lifetime = interval.counted > 0 ? 2 * INTERVAL_NANOS : INTERVAL_NANOS;
       if (now - interval.begunNanos < lifetime) {
         return interval;
@@ -109,7 +113,9 @@ public final class PeerLog {
     return fresh;
   }
 
-  /** Logs how many warnings about the address were only counted, and the last of them. */
+  /**
+ * Logs the number of suppressed warnings about an address, and the last of them.
+ */
   private void tellCounted(String address) {
     int counted;
     String last;
@@ -126,7 +132,7 @@ public final class PeerLog {
       log.warn("{}", last);
     } else if (counted > 1) {
       log.warn(
-          "{} (the last of {} such events of {} in {} s that are not logged one by one)",
+          "{} (the last of {} suppressed warnings about {} in {} s)",
           last,
           counted,
           address,

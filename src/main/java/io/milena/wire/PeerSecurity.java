@@ -9,25 +9,25 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What this node does when it has connected to the Kafka listener of another, before it asks
- * anything there.
+ * The transport security of this node's connections to the Kafka listeners of other nodes.
  *
- * @param tls encrypts the connection, with a certificate of this node if there is one; null where
- *     it is not encrypted
+ * @param tls encrypts the connections and presents this node's certificate, if it has one; null for plaintext
  */
 public record PeerSecurity(@Nullable TlsContext tls) {
 
-  /** Nothing. */
+  /**
+ * Plaintext connections.
+ */
   public static final PeerSecurity NONE = new PeerSecurity(null);
 
   /**
-   * Does it on a socket that has just been connected. Blocks.
-   *
-   * @param node as it was asked for: its certificate must be for that name
-   * @param timeoutMs for each answer of the other node
-   * @return what to speak by from now on; closing it closes the socket
-   * @throws IOException when one of the two does not accept the other
-   */
+ * Performs the TLS handshake, if any, on a newly connected socket. Blocks.
+ *
+ * @param node the requested address, whose host name the server's certificate must match
+ * @param timeoutMs the timeout for each read from the other node
+ * @return the socket to use from now on; closing it closes the underlying socket
+ * @throws IOException if either side rejects the other
+ */
   public Socket secure(Socket connected, InetSocketAddress node, int timeoutMs) throws IOException {
     if (tls == null) {
       return connected;

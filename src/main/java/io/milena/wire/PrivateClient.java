@@ -16,14 +16,17 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks another node one private request over a connection of its own, and waits for the answer: for
- * what is asked rarely, such as by a node that joins a cluster. Blocks the caller.
+ * A blocking client that sends one inter-node request over a dedicated connection. It is meant for infrequent requests, such as those of a node that is joining a cluster.
  */
 public final class PrivateClient {
-  /** Largest answer taken. */
+  /**
+ * The maximum response size.
+ */
   public static final int ANSWER_BYTES_MAX = 16 * 1024 * 1024;
 
-  /** For who is no node of the cluster: a command, or a node that is to join. */
+  /**
+ * A plaintext client without credentials, for a CLI command or a joining node.
+ */
   public static final PrivateClient STRANGER = ofStranger(PeerSecurity.NONE, null);
 
   private final PeerSecurity security;
@@ -38,24 +41,26 @@ public final class PrivateClient {
   }
 
   /**
-   * For a node that is to join a cluster, or a command.
-   *
-   * @param login null where nobody has to log in
-   */
+ * Creates a client for a joining node or a CLI command.
+ *
+ * @param login the SASL authenticator, or null if the listener does not require authentication
+ */
   public static PrivateClient ofStranger(PeerSecurity security, @Nullable PeerLogin login) {
     return new PrivateClient(security, null, login);
   }
 
-  /** For a node of the cluster that has this secret. */
+  /**
+ * Creates a client for a node of the cluster that has this secret.
+ */
   public static PrivateClient ofNode(PeerSecurity security, ClusterSecret secret) {
     return new PrivateClient(security, secret, null);
   }
 
   /**
-   * Connects to a node's Kafka listener, for requests in this node's own name.
-   *
-   * @return the connection, the caller's to close
-   */
+ * Connects to a node's Kafka listener and authenticates as this client.
+ *
+ * @return the connection, which the caller must close
+ */
   public Socket connect(InetSocketAddress node, int timeoutMs) throws IOException {
     Socket connected = new Socket();
     try {
@@ -69,11 +74,11 @@ public final class PrivateClient {
   }
 
   /**
-   * Says who this node is on a socket that has just been connected, as the listener asks for it.
-   *
-   * @param node as it was asked for: its certificate must be for that name
-   * @return what to speak by from then on; closing it closes the socket
-   */
+ * Performs the TLS handshake and authentication on a newly connected socket.
+ *
+ * @param node the requested address, whose host name the server's certificate must match
+ * @return the socket to use from now on; closing it closes the underlying socket
+ */
   public Socket introduce(Socket connected, InetSocketAddress node, int timeoutMs)
       throws IOException {
     Socket socket = security.secure(connected, node, timeoutMs);
@@ -89,12 +94,11 @@ public final class PrivateClient {
   }
 
   /**
-   * What says on such a connection, before a request, for whom it is: that client's rights count
-   * from then on.
-   *
-   * @param client null for this node itself, as whom each connection begins
-   * @return to be sent as it is; no bytes for who is no node
-   */
+ * Returns the frame that identifies the client on whose behalf the following requests are sent. That client's permissions then apply.
+ *
+ * @param client the client, or null for this node itself, which is each connection's initial identity
+ * @return the bytes to send, which are empty unless this is the client of a node
+ */
   public byte[] speakingFor(@Nullable Caller client) {
     return secret == null
         ? new byte[0]
@@ -115,7 +119,7 @@ public final class PrivateClient {
       socket.getOutputStream().write(next);
       int sizeBytes = in.readInt();
       if (sizeBytes < Integer.BYTES || sizeBytes > PeerLogin.ANSWER_BYTES_MAX) {
-        throw new IOException("it answered a login with a frame of " + sizeBytes + " bytes");
+        throw new IOException("during authentication, it sent a response with the invalid size of " + sizeBytes + " bytes");
       }
       byte[] answer = new byte[sizeBytes];
       in.readFully(answer);
@@ -124,17 +128,15 @@ public final class PrivateClient {
   }
 
   /**
-   * Connects, asks, and closes.
-   *
-   * @param node a Kafka listener of the node to ask
-   * @param key of the API, see {@link PrivateApi}
-   * @param body the request's body; its position does not move
-   * @param timeoutMs for all of it, more than 0
-   * @return the answer's body
-   * @throws IOException when the node cannot be reached, closes the connection (it does not serve
-   *     the API or did not understand the body), answers with something else or too late; the
-   *     message says which, and names the node
-   */
+ * Connects, sends one request, waits for the response and disconnects.
+ *
+ * @param node the address of one of the node's Kafka listeners
+ * @param key the API key; see {@link PrivateApi}
+ * @param body the request body, whose position is not changed
+ * @param timeoutMs the positive timeout for the entire call
+ * @return the response body
+ * @throws IOException if the node is unreachable, closes the connection because it does not support the API or cannot parse the body, sends an invalid response, or times out. The message names the node and the cause.
+ */
   public ByteBuffer ask(
       InetSocketAddress node, short key, short version, ByteBuffer body, int timeoutMs)
       throws IOException {
@@ -143,20 +145,20 @@ public final class PrivateClient {
       socket.getOutputStream().write(frame(key, version, body));
       return receive(socket, deadlineNanos, key, version);
     } catch (SocketTimeoutException e) {
-      throw new IOException(node + " did not answer within " + timeoutMs + " ms", e);
+      throw new IOException(node + " did not respond within " + timeoutMs + " ms", e);
     } catch (EOFException e) {
       throw new IOException(
           node
-              + " closed the connection instead of answering: is it a Milena node of this release?",
+              + " closed the connection without responding: is it a Milena node of this release?",
           e);
     } catch (IOException e) {
-      throw new IOException(node + " cannot be asked: " + e.getMessage(), e);
+      throw new IOException(node + " cannot be queried: " + e.getMessage(), e);
     }
   }
 
   /**
-   * The same on a connection that {@link #connect} made, which is of no more use once this fails.
-   */
+ * Sends one request on a connection from {@link #connect}. After a failure, the connection is unusable.
+ */
   public static ByteBuffer ask(
       Socket socket, short key, short version, ByteBuffer body, int timeoutMs) throws IOException {
     socket.getOutputStream().write(frame(key, version, body));
@@ -187,7 +189,7 @@ public final class PrivateClient {
         || sizeBytes > ANSWER_BYTES_MAX
         || (correlationId != 0 && !isRefused)) {
       throw new IOException(
-          "it answered with a frame of %d bytes to request %d".formatted(sizeBytes, correlationId));
+          "it sent an invalid response with size %d and correlation ID %d".formatted(sizeBytes, correlationId));
     }
     byte[] body = new byte[sizeBytes - Integer.BYTES];
     readFully(socket, in, body, deadlineNanos);
@@ -199,14 +201,16 @@ public final class PrivateClient {
     return ByteBuffer.wrap(body);
   }
 
-  /** The socket's own limit is for one read: a peer that dribbles must not keep the caller. */
+  /**
+ * Fills an array before a deadline. The socket timeout applies to each read, so a slow peer could otherwise block the caller indefinitely.
+ */
   private static void readFully(Socket socket, InputStream in, byte[] target, long deadlineNanos)
       throws IOException {
     int count = 0;
     while (count < target.length) {
       long leftMs = TimeUnit.NANOSECONDS.toMillis(deadlineNanos - System.nanoTime());
       if (leftMs <= 0) {
-        throw new SocketTimeoutException("out of time");
+        throw new SocketTimeoutException("the request timed out");
       }
       socket.setSoTimeout((int) Math.min(leftMs, Integer.MAX_VALUE));
       int read = in.read(target, count, target.length - count);

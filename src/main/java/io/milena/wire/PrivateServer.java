@@ -20,20 +20,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Answers a single private API for a node whose {@link KafkaServer} does not listen yet: the
- * counterpart of {@link PrivateClient}. Each connection is good for one request without a body;
- * whoever wants anything else, or says nothing, finds it closed.
+ * Serves a single inter-node API to {@link PrivateClient} before the node's {@link KafkaServer} is listening. Each connection carries one request without a body. It is closed if the peer sends anything else or nothing.
  */
 public final class PrivateServer implements AutoCloseable {
 
   private static final int REQUEST_TIMEOUT_MS = 1_000;
 
-  /** Accepting fails where there are no more files to open: that takes time to change. */
+  /**
+ * The backoff after a failed accept, which typically means that file descriptors are exhausted.
+ */
   private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private static final Logger log = LoggerFactory.getLogger(PrivateServer.class);
 
-  /** Connections that are answered at a time; others wait to be accepted. */
+  /**
+ * The maximum number of connections that are served concurrently. Others wait in the backlog.
+ */
   private static final int ANSWERED_MAX = 64;
 
   private final Semaphore free = new Semaphore(ANSWERED_MAX);
@@ -59,13 +61,13 @@ public final class PrivateServer implements AutoCloseable {
   }
 
   /**
-   * Begins to listen.
-   *
-   * @param key of the API, see {@link io.milena.wire.handler.PrivateApi}
-   * @param version the only one that is served
-   * @param answer gives the body of each answer; called on several threads at once
-   * @throws IOException when the address cannot be listened on
-   */
+ * Starts listening.
+ *
+ * @param key the API key; see {@link io.milena.wire.handler.PrivateApi}
+ * @param version the only supported version
+ * @param answer supplies the body of each response; called concurrently
+ * @throws IOException if the address cannot be bound
+ */
   public static PrivateServer start(
       ListenAddress address, short key, short version, Supplier<byte[]> answer) throws IOException {
     ServerSocket listening = new ServerSocket();
@@ -84,7 +86,9 @@ public final class PrivateServer implements AutoCloseable {
     return server;
   }
 
-  /** Where it listens, with the port it got. */
+  /**
+ * Returns the bound address, with the actual port.
+ */
   public InetSocketAddress address() {
     return (InetSocketAddress) listening.getLocalSocketAddress();
   }
@@ -106,7 +110,7 @@ public final class PrivateServer implements AutoCloseable {
       } catch (IOException failure) {
         free.release();
         if (!listening.isClosed()) {
-          log.warn("a connection to {} was not accepted: {}", address(), failure.toString());
+          log.warn("Failed to accept a connection on {}: {}", address(), failure.toString());
           LockSupport.parkNanos(RETRY_NANOS);
         }
       }
@@ -151,14 +155,16 @@ public final class PrivateServer implements AutoCloseable {
     }
   }
 
-  /** Stops listening: the address is free when this returns. */
+  /**
+ * Stops listening. The address is free when this method returns.
+ */
   @Override
   public void close() {
     try {
       listening.close();
-      accepting.join(); // the system has the socket until the accept in it has ended
+      accepting.join(); // The OS releases the socket only after the pending accept returns.
     } catch (IOException failure) {
-      log.warn("the listener on {} could not be closed", address(), failure);
+      log.warn("Failed to close the listener on {}", address(), failure);
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
     }

@@ -14,23 +14,33 @@ import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.jspecify.annotations.Nullable;
 
-/** A request of a Kafka API. */
+/**
+ * An in-flight request of a Kafka API.
+ */
 final class Request extends InFlightRequest<ApiMessage> implements RequestContext {
   final RequestHeader header;
   final ApiMessage body;
 
-  /** As of the request: whoever logs in again is somebody else for those that follow only. */
+  /**
+ * The principal when the request started. Re-authentication affects only later requests.
+ */
   private final KafkaPrincipal principal;
 
   private final Authorizer authorizer;
 
-  /** Of the frame, without its size field. */
+  /**
+ * The size of the frame, excluding its size field.
+ */
   final int sizeBytes;
 
-  /** For how long the client has to wait because of what it created or deleted. */
+  /**
+ * The throttle time caused by the partitions that this request created or deleted.
+ */
   int throttleMs;
 
-  /** When the round of the loop began that read it. */
+  /**
+ * The start time of the loop round that read the request.
+ */
   final long readNanos;
 
   /** The round of the loop in which it was started. */
@@ -50,14 +60,14 @@ final class Request extends InFlightRequest<ApiMessage> implements RequestContex
   }
 
   /**
-   * Calls the handler.
-   *
-   * @param views the memory that the decoded body points into, held while the answer is not known;
-   *     null when it points nowhere
-   */
+ * Calls the handler.
+ *
+ * @param views the buffer that the decoded body references, which is retained until the request completes, or null if it references none
+ */
   void start(ApiHandler handler, @Nullable PooledBuffer views) {
     if (views != null) {
-      // Before the handler runs: its stage may complete, and release, on another thread at once.
+      // Retain it first, because the handler's stage may complete and release it on another thread
+      // immediately.
       memory.setPlain(views.retain());
     }
     CompletableFuture<? extends ApiMessage> future;

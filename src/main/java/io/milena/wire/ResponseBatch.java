@@ -16,8 +16,7 @@ import org.apache.kafka.common.protocol.ObjectSerializationCache;
 import org.apache.kafka.common.protocol.Writable;
 
 /**
- * Responses serialised one after the other for one connection, to be sent with one gathering write.
- * A loop has one, uses it for a connection after the other, and owns the memory.
+ * Serializes consecutive responses of one connection, so that they are sent with one gathering write. Each loop owns one batch and its memory, and uses it for one connection at a time.
  */
 final class ResponseBatch {
   /** A batch this large is sent before the next response is added. */
@@ -50,7 +49,9 @@ final class ResponseBatch {
     return sizeBytes >= FLUSH_BYTES;
   }
 
-  /** Serialises a response; nothing is added when it fails. */
+  /**
+ * Serializes a Kafka response. If that fails, the batch is unchanged.
+ */
   void add(int correlationId, short headerVersion, ApiMessage body, short version) {
     ObjectSerializationCache cache = new ObjectSerializationCache();
     MessageSizeAccumulator size = new MessageSizeAccumulator();
@@ -69,23 +70,29 @@ final class ResponseBatch {
         });
   }
 
-  /** Serialises an answer of a private API; nothing is added when it fails. */
+  /**
+ * Serializes an inter-node response. If that fails, the batch is unchanged.
+ */
   void add(int correlationId, PrivateAnswer answer) {
     int memoryBytes = answer.memoryBytes();
     int frameBytes = Math.addExact(4, Math.addExact(memoryBytes, answer.recordsBytes()));
     add(correlationId, frameBytes, memoryBytes, answer::write);
   }
 
-  /** Adds a frame without a header, of no more than some kilobytes, to an empty batch. */
+  /**
+ * Adds a headerless frame of at most a few kilobytes to an empty batch.
+ */
   void addBare(byte[] frame) {
     memory.bytes.putInt(frame.length).put(frame);
     sizeBytes += 4L + frame.length;
   }
 
   /**
-   * @param frameBytes of the whole frame, without its size field
-   * @param inMemoryBytes of the body
-   */
+ * Serializes a response.
+ *
+ * @param frameBytes the size of the entire frame, excluding its size field
+ * @param inMemoryBytes the number of body bytes that are copied into the buffer
+ */
   private void add(int correlationId, int frameBytes, int inMemoryBytes, Consumer<Writable> body) {
     int partsBefore = parts.size();
     int positionBefore = memory.bytes.position();
@@ -102,7 +109,7 @@ final class ResponseBatch {
       long partsBytes = writer.write(target, overflow, body);
       if (target.position() - start + partsBytes != 4L + frameBytes) {
         throw new IllegalStateException(
-            "An answer of %d bytes was announced with %d"
+            "A response has %d bytes, but its declared size is %d"
                 .formatted(target.position() - start + partsBytes, 4L + frameBytes));
       }
       sizeBytes += 4L + frameBytes;
@@ -149,7 +156,9 @@ final class ResponseBatch {
     return written;
   }
 
-  /** Forgets what has not been flushed. */
+  /**
+ * Discards the responses that have not been flushed.
+ */
   void discard() {
     for (OutputPart part : parts) {
       if (part instanceof OutputPart.Bytes(_, PooledBuffer owner, _) && owner != null) {
@@ -168,7 +177,9 @@ final class ResponseBatch {
     parts.add(part);
   }
 
-  /** Makes a part of what was written to the loop's memory since the last one. */
+  /**
+ * Adds the bytes written to the loop's buffer since the last part as a new part.
+ */
   void seal() {
     int end = memory.bytes.position();
     if (end > sealed) {

@@ -14,8 +14,7 @@ import org.apache.kafka.common.utils.internals.ByteUtils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes a response body into memory and leaves records where they are: as parts of the batch of
- * their own, between the bytes before and after them.
+ * Writes a response body into a buffer without copying its records. They become separate parts of the batch, between the bytes before and after them.
  */
 final class ResponseWriter implements Writable {
   private static final ByteBuffer NONE = ByteBuffer.allocate(0);
@@ -31,11 +30,12 @@ final class ResponseWriter implements Writable {
   }
 
   /**
-   * @param target has room for all of the body that is not records or a zero-copy field
-   * @param overflow the owner of {@code target} when that is not the loop's memory; each part made
-   *     of it holds it once
-   * @return bytes that were left where they are, and so are not in {@code target}
-   */
+ * Writes a body.
+ *
+ * @param target a buffer with space for the entire body except records and zero-copy fields
+ * @param overflow the owner of {@code target} if that is not the loop's buffer. Each part made from it holds one reference.
+ * @return the number of bytes that were not copied into {@code target}
+ */
   long write(ByteBuffer target, @Nullable PooledBuffer overflow, Consumer<Writable> body) {
     this.target = target;
     this.overflow = overflow;
@@ -67,7 +67,7 @@ final class ResponseWriter implements Writable {
       }
       default ->
           throw new IllegalArgumentException(
-              "Records that cannot be sent as they are: " + records.getClass().getName());
+              "Unsupported records type: " + records.getClass().getName());
     }
   }
 

@@ -5,9 +5,7 @@ import io.milena.wire.handler.PrivateApi;
 import java.nio.ByteBuffer;
 
 /**
- * What a node answers to a private request in a version that it does not serve: instead of the
- * correlation id its complement, and as the body the lowest and the highest version that it does
- * (int16 each). So nodes of releases that have nothing in common say so, and do not guess.
+ * The response to an inter-node request with an unsupported version. It carries the bitwise complement of the correlation ID, and its body is the lowest and highest supported version (int16 each). This lets nodes of incompatible releases report the mismatch.
  */
 public record ServedVersions(short lowest, short highest) {
 
@@ -20,21 +18,23 @@ public record ServedVersions(short lowest, short highest) {
         ByteBuffer.allocate(2 * Short.BYTES).putShort(lowest).putShort(highest).array());
   }
 
-  /** Whether an answer to a request is this one. */
+  /**
+ * Returns whether a response's correlation ID marks it as an unsupported-version response.
+ */
   public static boolean isRefusal(int askedCorrelationId, int correlationId) {
     return correlationId == ~askedCorrelationId;
   }
 
   /**
-   * For people, one clause about the node that refused.
-   *
-   * @param body of its answer
-   * @param api what it was asked
-   */
+ * Describes the mismatch, as a clause about the node that rejected the request.
+ *
+ * @param body the body of its response
+ * @param api the name of the requested API
+ */
   public static String describe(ByteBuffer body, String api, short askedVersion) {
     return body.remaining() < 2 * Short.BYTES
-        ? "it does not serve version " + askedVersion + " of " + api
-        : "it is of another release: it serves %s in versions %d to %d, and was asked in %d"
+        ? "it does not support version " + askedVersion + " of " + api
+        : "it runs another release: it supports %s versions %d to %d, but the request has version %d"
             .formatted(api, body.getShort(), body.getShort(), askedVersion);
   }
 }

@@ -14,34 +14,44 @@ import org.apache.kafka.common.protocol.ObjectSerializationCache;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds the clients of one connection to their quotas, as Kafka does (KIP-219): the answer that
- * exceeds one goes out at once and says for how long to wait, and for that time the connection is
- * not read. Used on its loop's thread.
+ * Enforces client quotas on one connection, as Kafka does (KIP-219). The response that exceeds a quota is sent immediately with the throttle time, and the connection is not read for that time. It is confined to its loop's thread.
  */
 final class Throttle {
 
-  /** A connection that would have to wait for longer is closed: its client gives up by then. */
+  /**
+ * A connection that would be throttled for longer is closed, because its client would time out.
+ */
   private static final int CONNECTION_WAIT_MS_MAX = 15_000;
 
-  /** Not at once, as it may be of a node, which shows that first. */
+  /**
+ * The delay before such a connection is closed, which gives a node time to authenticate and become exempt.
+ */
   private static final int REFUSED_MS = 1_000;
 
-  /** So often who waits looks whether the quota is still there. */
+  /**
+ * The interval at which a throttled connection checks whether its quota is still exceeded.
+ */
   private static final long CHECK_MS = 1_000;
 
   private final Connection connection;
   private final NetworkLoop loop;
   private final QuotaManager quotas;
 
-  /** The last one that asked. */
+  /**
+ * The quota usage of the client that sent the last request.
+ */
   private @Nullable ClientUsage client;
 
-  /** What the loop has done for the connection and nobody was charged for. */
+  /**
+ * The loop time spent on this connection that has not been charged yet.
+ */
   private long workNanos;
 
   private long untilMs;
 
-  /** There while the client has to wait. */
+  /**
+ * The timer while the client is throttled, otherwise null.
+ */
   private @Nullable TimerTask timer;
 
   /** Whether the connection is closed instead of being served. */
@@ -49,7 +59,9 @@ final class Throttle {
 
   private boolean isExempt;
 
-  /** For a new connection, which may have to wait with its first request. */
+  /**
+ * Creates the throttle of a new connection, whose first request may be delayed by the connection rate quota.
+ */
   Throttle(Connection connection, NetworkLoop loop) {
     this.connection = connection;
     this.loop = loop;
@@ -62,23 +74,31 @@ final class Throttle {
     }
   }
 
-  /** Whether a request has to wait; that by which a node shows who it is never does. */
+  /**
+ * Returns whether a request must wait. Node authentication never does.
+ */
   boolean holds(short apiId) {
     return timer != null && apiId != PrivateApi.NODE_PROOF;
   }
 
-  /** Whether nothing is to be read: of a new connection the first request is, to know it. */
+  /**
+ * Returns whether the socket must not be read. A new connection's first request is read anyway, to recognize nodes.
+ */
   boolean keepsUnread() {
     return timer != null && client != null;
   }
 
-  /** Another node of the cluster asks: it has no quota. */
+  /**
+ * Exempts the connection from quotas, because the peer is a node of the cluster.
+ */
   void exempt() {
     isExempt = true;
     end();
   }
 
-  /** The loop turns to the connection. */
+  /**
+ * Starts timing the loop's work for this connection, and returns the value for {@link #endWork}.
+ */
   long beginWork() {
     return quotas.isLimited() ? loop.nanos() : 0;
   }
@@ -89,7 +109,9 @@ final class Throttle {
     }
   }
 
-  /** Charges a client for a request and its answer, which is told how long to wait. */
+  /**
+ * Charges a request and its response to the client's quotas, and sets the response's throttle time.
+ */
   void count(Request request, @Nullable ApiMessage answer) {
     if (!isLimited()) {
       return;
@@ -136,7 +158,9 @@ final class Throttle {
     return isStrict && waitMs > 0 ? Errors.THROTTLING_QUOTA_EXCEEDED : Errors.NONE;
   }
 
-  /** Lets the connection go on. */
+  /**
+ * Ends the throttling and resumes the connection.
+ */
   void end() {
     if (timer != null) {
       timer.cancel();
@@ -184,8 +208,7 @@ final class Throttle {
     long leftMs = untilMs - nowMs;
     if (leftMs <= 0 && isRefused) {
       connection.closeWithWarning(
-          "its address opens more than connection_creation_rate allows: see 'bin/milena quotas"
-              + " list'");
+          "its address exceeds the connection_creation_rate quota: see 'bin/milena quotas list'");
     } else if (leftMs <= 0 || (client != null && !quotas.isOver(client, nowMs))) {
       end();
     } else {

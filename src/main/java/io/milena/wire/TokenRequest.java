@@ -9,10 +9,14 @@ import org.apache.kafka.common.message.SaslAuthenticateResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** A token of a login without a request around it, as clients send them since before KIP-152. */
+/**
+ * A raw SASL token that is not wrapped in a Kafka request, as sent by clients that predate KIP-152.
+ */
 final class TokenRequest extends InFlightRequest<SaslAuthenticateResponseData> {
 
-  /** Stands for the token's copy, so that it counts while it waits. */
+  /**
+ * A placeholder of the token's size, so that its heap copy counts against the memory budget while it waits.
+ */
   private @Nullable PooledBuffer memory;
 
   private TokenRequest(Connection connection, PooledBuffer memory) {
@@ -21,9 +25,11 @@ final class TokenRequest extends InFlightRequest<SaslAuthenticateResponseData> {
   }
 
   /**
-   * @param frame whose remaining bytes are the token
-   * @param pool of clients that have not logged in
-   */
+ * Starts evaluating a token.
+ *
+ * @param frame the buffer whose remaining bytes are the token
+ * @param pool the pool for unauthenticated clients
+ */
   static TokenRequest start(
       Connection connection, LoginSession login, ByteBuffer frame, BufferPool pool) {
     byte[] token = new byte[frame.remaining()];
@@ -36,7 +42,9 @@ final class TokenRequest extends InFlightRequest<SaslAuthenticateResponseData> {
     return request;
   }
 
-  /** There is no answer that refuses: the client sees the connection end. */
+  /**
+ * Adds the server's token to a batch. There is no error response; on failure, the connection is just closed.
+ */
   void answer(ResponseBatch batch) {
     if (response != null && response.errorCode() == Errors.NONE.code()) {
       batch.addBare(response.authBytes());
@@ -59,6 +67,6 @@ final class TokenRequest extends InFlightRequest<SaslAuthenticateResponseData> {
 
   @Override
   public String toString() {
-    return "a token of a login";
+    return "a raw SASL token";
   }
 }

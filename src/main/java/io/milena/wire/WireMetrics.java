@@ -20,9 +20,8 @@ public final class WireMetrics {
   final LongAdder malformed = new LongAdder();
 
   /**
-   * Upper bounds of the buckets into which latencies are counted, in seconds; one more has the
-   * rest.
-   */
+ * The upper bounds of the latency histogram's buckets, in seconds. One more bucket counts higher latencies.
+ */
   public static final List<Double> LATENCY_BOUNDS_SECONDS =
       List.of(0.0005, 0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1.0);
 
@@ -59,7 +58,9 @@ public final class WireMetrics {
     requests[api.id].increment();
   }
 
-  /** A request was answered, so long after it had been read. */
+  /**
+ * Records a request's latency, from being read to its response.
+ */
   void countAnswer(ApiKeys api, long nanos) {
     int bucket = 0;
     while (bucket < BOUNDS_NANOS.length && nanos > BOUNDS_NANOS[bucket]) {
@@ -69,7 +70,9 @@ public final class WireMetrics {
     latencyNanos[api.id].add(nanos);
   }
 
-  /** A client has to wait. */
+  /**
+ * Records that a client was throttled.
+ */
   void countThrottle(QuotaType type, int waitMs) {
     Objects.requireNonNull(throttles.get(type)).increment();
     Objects.requireNonNull(throttleMs.get(type)).add(waitMs);
@@ -111,21 +114,20 @@ public final class WireMetrics {
   }
 
   /**
-   * Counts since the start; taken one after the other, not at one instant.
-   *
-   * @param connectionsAccepted connections served or still being served
-   * @param connectionsClosed those of them that have ended
-   * @param connectionsRefused closed at once because of {@code max.connections.per.ip}
-   * @param bytesIn received
-   * @param bytesOut sent
-   * @param malformed connections closed because of what they sent
-   * @param bufferBytesUsed of the node's request memory, now
-   * @param requests started, by API; APIs without any are left out
-   * @param latencies of those that were answered, from the round of the network loop that read them
-   *     to the answer: with the time that a Fetch waits for records
-   * @param throttled how often and for how long clients had to wait, by quota
-   * @param quotas of those who use most of them, now
-   */
+ * The metrics since startup. The values are not read atomically.
+ *
+ * @param connectionsAccepted the number of accepted connections, open or closed
+ * @param connectionsClosed the number of accepted connections that have closed
+ * @param connectionsRefused the number of connections rejected because of {@code max.connections.per.ip}
+ * @param bytesIn the number of bytes received
+ * @param bytesOut the number of bytes sent
+ * @param malformed the number of connections closed because they sent invalid data
+ * @param bufferBytesUsed the node's current request memory usage
+ * @param requests the number of started requests by API, omitting APIs without any
+ * @param latencies the latencies of completed requests, from the loop round that read them to the response. They include the time that a Fetch waits for records.
+ * @param throttled how often and for how long clients were throttled, by quota type
+ * @param quotas the clients with the highest current quota utilization
+ */
   public record Snapshot(
       long connectionsAccepted,
       long connectionsClosed,
@@ -145,13 +147,17 @@ public final class WireMetrics {
   }
 
   /**
-   * @param counts requests in each bucket of {@link #LATENCY_BOUNDS_SECONDS}, and in the one above
-   * @param sumSeconds of all of them
-   */
+ * A latency histogram.
+ *
+ * @param counts the number of requests in each bucket of {@link #LATENCY_BOUNDS_SECONDS}, and in the overflow bucket
+ * @param sumSeconds the sum of all latencies
+ */
   public record Latency(List<Long> counts, double sumSeconds) {}
 
   /**
-   * @param seconds that clients were told to wait
-   */
+ * The throttling caused by one quota type.
+ *
+ * @param seconds the total throttle time
+ */
   public record Throttled(long count, double seconds) {}
 }

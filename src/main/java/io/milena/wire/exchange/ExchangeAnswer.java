@@ -14,12 +14,12 @@ import org.apache.kafka.common.utils.internals.ByteUtils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An answer to a poll as it comes together. A session has one and uses it for a poll after the
- * other: it is begun anew only once the socket has taken it. Records that are in memory are joined,
- * so that one write takes many of them. It accesses no file.
+ * Builds the response to a replica fetch poll. Each session reuses one instance, and resets it only after the previous response has been written to the socket. In-memory records are coalesced, so that one write sends many of them. This class does not access files.
  */
 final class ExchangeAnswer implements PrivateAnswer {
-  /** How much is copied for one answer at most. */
+  /**
+ * The maximum number of record bytes that are copied into one response.
+ */
   static final int COPY_BUFFER_BYTES = 64 * 1024;
 
   private static final int INITIAL_BYTES = 512;
@@ -31,7 +31,9 @@ final class ExchangeAnswer implements PrivateAnswer {
   private int recordsBytes;
   private int copiedFrom;
 
-  /** Forgets the last answer. */
+  /**
+ * Resets this instance for a new response.
+ */
   void begin() {
     entries.clear();
     records.clear();
@@ -41,25 +43,29 @@ final class ExchangeAnswer implements PrivateAnswer {
     error = Errors.NONE;
   }
 
-  /** Answers with an error instead of entries. */
+  /**
+ * Makes this an error response without entries.
+ */
   void refuse(Errors refusal) {
     begin();
     error = refusal;
   }
 
-  /** Bytes of records so far. */
+  /**
+ * Returns the number of record bytes added so far.
+ */
   @Override
   public int recordsBytes() {
     return recordsBytes;
   }
 
   /**
-   * Adds an entry.
-   *
-   * @param version of the position that is answered
-   * @param compaction the state of the log that the records were read from, or null to omit it
-   * @param region the records, in memory or as a file region, or null for none; not empty
-   */
+ * Adds a partition's entry.
+ *
+ * @param version the version of the position that this entry responds to
+ * @param compaction the state of the log that the records were read from, or null to omit it
+ * @param region the non-empty records, in memory or as a file region, or null if there are none
+ */
   void add(
       int handle,
       byte version,

@@ -11,18 +11,24 @@ import java.nio.ByteBuffer;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** Reads answers to polls. */
+/**
+ * Decodes replica fetch responses.
+ */
 final class ExchangeAnswerReader {
   private static final ByteBuffer NONE = ByteBuffer.allocate(0);
 
-  /** Told of each entry, in their order. */
+  /**
+ * Receives each entry in order.
+ */
   @FunctionalInterface
   interface Sink {
     /**
-     * @param version of the position that is answered
-     * @param error NONE for most
-     * @param records a view of the body, empty when there are none
-     */
+ * Receives one partition's entry.
+ *
+ * @param version the version of the position that this entry responds to
+ * @param error the partition's error, usually NONE
+ * @param records a view of the body, which is empty if there are no records
+ */
     void entry(
         int handle,
         byte version,
@@ -38,11 +44,11 @@ final class ExchangeAnswerReader {
   private ExchangeAnswerReader() {}
 
   /**
-   * Reads a whole body. Entries before a mistake have been told by then.
-   *
-   * @return the error that the leader's node answered with instead of entries, or NONE
-   * @throws MalformedFrameException when it is no such answer, with what is wrong
-   */
+ * Decodes a response body. If it is malformed, the entries before the error have already been passed to the sink.
+ *
+ * @return the top-level error that the leader sent instead of entries, or NONE
+ * @throws MalformedFrameException if the body is not a valid response
+ */
   static Errors read(ByteBuffer body, Sink sink) throws MalformedFrameException {
     require(body, Short.BYTES, "the error");
     Errors error = Errors.forCode(body.getShort());
@@ -53,7 +59,7 @@ final class ExchangeAnswerReader {
     int entriesBytes = body.getInt();
     if (entriesBytes < 0 || entriesBytes > body.remaining()) {
       throw new MalformedFrameException(
-          "it has " + entriesBytes + " bytes of entries in " + body.remaining());
+          "the entries are declared as " + entriesBytes + " bytes, but the remaining size is " + body.remaining());
     }
     ByteBuffer records = body.duplicate();
     records.position(body.position() + entriesBytes);
@@ -80,7 +86,7 @@ final class ExchangeAnswerReader {
                 | ExchangeFormat.ERROR
                 | ExchangeFormat.COMPACTION))
         != 0) {
-      throw new MalformedFrameException("an entry has the contents " + contents);
+      throw new MalformedFrameException("an entry has invalid content flags " + contents);
     }
     int leaderEpoch = readUnsigned(body, "a leader epoch");
     long highWatermark = readLong(body, 0, "a high watermark");
@@ -108,7 +114,7 @@ final class ExchangeAnswerReader {
       int sizeBytes = readUnsigned(body, "the size of records");
       if (sizeBytes > records.remaining()) {
         throw new MalformedFrameException(
-            "an entry has " + sizeBytes + " bytes of records of " + records.remaining());
+            "an entry declares " + sizeBytes + " bytes of records, but the remaining size is " + records.remaining());
       }
       ofEntry = records.slice(records.position(), sizeBytes);
       records.position(records.position() + sizeBytes);

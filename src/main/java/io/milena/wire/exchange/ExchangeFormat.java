@@ -5,49 +5,43 @@ import java.nio.ByteBuffer;
 import org.apache.kafka.common.utils.internals.ByteUtils;
 
 /**
- * The bodies of the frames of the replication exchange, versions 1 and 2. Integers are big-endian,
- * {@code uvarint} and {@code varlong} (zigzag) are Kafka's.
+ * The wire format of the fetch protocol between replicas, versions 1 and 2. Integers are big-endian, and {@code uvarint} and {@code varlong} (zigzag) are encoded as in Kafka.
  *
- * <p>A follower's node asks the leader's node on one connection, one <em>poll</em> (EXCHANGE) at a
- * time, which is answered as soon as there is something, or after its longest wait. What the
- * follower has to say meanwhile goes into an <em>update</em> (EXCHANGE_UPDATE), which has no
- * answer. Both carry entries, worked off in order:
+ * <p>A follower's node has one connection to the leader's node, with one <em>poll</em> (EXCHANGE) in flight at a time. The leader responds as soon as it has something to send, or after the maximum wait. Meanwhile, the follower reports changes in one-way <em>updates</em> (EXCHANGE_UPDATE). Both kinds of request carry entries, which are processed in order:
  *
  * <pre>
  * request   byte flags                          bit 0: a hello follows
  *           hello, in the first request of a connection:
- *             int64 int64 cluster id | int32 node id asked | int32 node id that asks
- *           varlong node epoch                  of the asking node's registration
- *           in a poll: uvarint longest wait ms | uvarint most bytes | uvarint most bytes a partition
+ *             int64 int64 cluster id | int32 leader's node id | int32 follower's node id
+ *           varlong node epoch                  of the follower's registration
+ *           in a poll: uvarint max wait ms | uvarint max bytes | uvarint max bytes per partition
  *           entries, up to the end of the frame:
  *             uvarint handle &lt;&lt; 2 | kind
- *             0 REMOVED                         the handle is free again
+ *             0 REMOVED                         frees the handle
  *             1 ADDED     int64 int64 topic id | uvarint partition
  *             2 POSITION  byte version | uvarint leader epoch | varlong log start offset
- *                         | varlong log end - log start offset | varlong log end - kept end offset
- *                         | uvarint newest epoch in the log + 1
- *             3 KEPT      varlong kept end offset
+ *                         | varlong log end - log start offset
+ *                         | varlong log end - durable end offset
+ *                         | uvarint latest epoch in the log + 1
+ *             3 KEPT      varlong durable end offset
  *
- * answer    int16 error                         if not NONE, nothing follows
- *           int32 bytes of the entries
+ * response  int16 error                         if not NONE, nothing follows
+ *           int32 size of the entries in bytes
  *           entries:
- *             uvarint handle | byte version     of the position that is answered
+ *             uvarint handle | byte version     of the position that it responds to
  *             byte contents                     bit 0: diverging, 1: records, 2: error,
  *                                               3: compaction (from version 2)
  *             uvarint leader epoch | varlong high watermark | varlong log start offset
  *             int16 error                       if bit 2
- *             uvarint epoch + 1 | varlong end   if bit 0: offset + 1
+ *             uvarint epoch + 1 | varlong end offset + 1
+ *                                               if bit 0
  *             varlong compacted offset | varlong purged offset | uvarint purge count
  *                                               if bit 3: the position is below the first
- *             uvarint bytes of records          if bit 1
- *           records of the entries, in their order, up to the end of the frame
+ *             uvarint size of the records       if bit 1
+ *           the records of the entries, in order, up to the end of the frame
  * </pre>
  *
- * <p>The follower chooses the handles, small numbers that stand for partitions on this connection.
- * A POSITION says from where to send on, acknowledges everything below, and gets records, an error
- * or a divergence at most once: the leader then waits for the next one. KEPT acknowledges more of
- * what the last position claimed. Everything ends with the connection: a new one begins with a
- * hello and no partitions.
+ * <p>Handles are small integers, chosen by the follower, that identify partitions on this connection. A POSITION entry specifies the fetch offset and acknowledges everything below it. The leader responds to it with records, an error or a diverging epoch at most once, and then waits for the next position. A {@code KEPT} entry advances the durable end offset within the last position. All state ends with the connection, so a new connection starts with a hello and no partitions.
  */
 final class ExchangeFormat {
   /** The newest version. A follower uses it unless its leader rejects it. */
@@ -56,7 +50,9 @@ final class ExchangeFormat {
   /** The previous release's version, whose responses do not describe compaction. */
   static final short OLDEST_VERSION = 1;
 
-  /** Handles are below this: no node follows as many partitions of another. */
+  /**
+ * The exclusive upper bound for handles. No node follows this many partitions of another.
+ */
   static final int HANDLES_MAX = 1 << 24;
 
   static final int HELLO = 1;
@@ -71,22 +67,30 @@ final class ExchangeFormat {
   static final int ERROR = 4;
   static final int COMPACTION = 8;
 
-  /** Error and size of the entries. */
+  /**
+ * The size of the error code and the size field of the entries.
+ */
   static final int ANSWER_HEADER_BYTES = 2 + 4;
 
   private static final int VARINT_BYTES_MAX = 5;
   private static final int VARLONG_BYTES_MAX = 10;
 
-  /** Everything before the entries of a request. */
+  /**
+ * The maximum size of the fields that precede the entries of a request.
+ */
   static final int REQUEST_HEADER_BYTES_MAX =
       1 + 2 * 8 + 2 * 4 + VARLONG_BYTES_MAX + 3 * VARINT_BYTES_MAX;
 
-  /** The largest entry of a request or an answer. */
+  /**
+ * The maximum size of a request or response entry.
+ */
   static final int ENTRY_BYTES_MAX = 16 + 5 * VARINT_BYTES_MAX + 5 * VARLONG_BYTES_MAX;
 
   private ExchangeFormat() {}
 
-  /** A number that is 0 or more. */
+  /**
+ * Reads an unsigned varint and checks that it fits into a non-negative int.
+ */
   static int readUnsigned(ByteBuffer from, String what) throws MalformedFrameException {
     int value;
     try {
@@ -95,12 +99,14 @@ final class ExchangeFormat {
       throw new MalformedFrameException(what + " cannot be read");
     }
     if (value < 0) {
-      throw new MalformedFrameException(what + " is " + Integer.toUnsignedString(value));
+      throw new MalformedFrameException(what + " has the invalid value " + Integer.toUnsignedString(value));
     }
     return value;
   }
 
-  /** A number that is {@code min} or more. */
+  /**
+ * Reads a varlong and checks that it is at least {@code min}.
+ */
   static long readLong(ByteBuffer from, long min, String what) throws MalformedFrameException {
     long value;
     try {
@@ -109,19 +115,23 @@ final class ExchangeFormat {
       throw new MalformedFrameException(what + " cannot be read");
     }
     if (value < min) {
-      throw new MalformedFrameException(what + " is " + value);
+      throw new MalformedFrameException(what + " has the invalid value " + value);
     }
     return value;
   }
 
-  /** Refuses a frame that ends before fields of a fixed size do. */
+  /**
+ * Checks that the frame has enough bytes left for a fixed-size field.
+ */
   static void require(ByteBuffer from, int bytes, String what) throws MalformedFrameException {
     if (from.remaining() < bytes) {
-      throw new MalformedFrameException("it ends within " + what);
+      throw new MalformedFrameException("the frame ends within " + what);
     }
   }
 
-  /** The buffer with room for more, a larger copy if need be; position and content stay. */
+  /**
+ * Returns the buffer if it has enough space left, or else a larger copy with the same contents and position.
+ */
   static ByteBuffer withRoom(ByteBuffer buffer, int bytes) {
     if (buffer.remaining() >= bytes) {
       return buffer;

@@ -8,18 +8,28 @@ import io.milena.wire.handler.MalformedFrameException;
 import java.nio.ByteBuffer;
 import org.apache.kafka.common.Uuid;
 
-/** Reads polls and updates, calling a sink for what they say: nothing is allocated for entries. */
+/**
+ * Decodes polls and updates and passes their contents to a sink, without allocating objects for entries.
+ */
 final class ExchangeRequestReader {
 
-  /** What is told of a request, in its order. */
+  /**
+ * Receives the contents of a request in order.
+ */
   interface Sink {
-    /** The first request of a connection says who asks whom, in which cluster. */
+    /**
+ * Receives the cluster, leader and follower IDs from the first request of a connection.
+ */
     void hello(Uuid clusterId, int askedNodeId, int askingNodeId) throws MalformedFrameException;
 
-    /** Every request has it. */
+    /**
+ * Receives the follower's node epoch, which every request contains.
+ */
     void nodeEpoch(long nodeEpoch) throws MalformedFrameException;
 
-    /** A poll has it, before its entries. */
+    /**
+ * Receives the limits of a poll, before its entries.
+ */
     void poll(int maxWaitMs, int maxBytes, int partitionMaxBytes);
 
     void removed(int handle) throws MalformedFrameException;
@@ -27,11 +37,13 @@ final class ExchangeRequestReader {
     void added(int handle, Uuid topicId, int partition) throws MalformedFrameException;
 
     /**
-     * @param version tells this position from others of the handle
-     * @param logStartOffset from 0 to {@code logEndOffset}
-     * @param newestEpoch in the follower's log, or -1
-     * @param keptEndOffset from 0 to {@code logEndOffset}
-     */
+ * Receives the follower's position in a partition.
+ *
+ * @param version distinguishes this position from earlier ones with the same handle
+ * @param logStartOffset the follower's log start offset, from 0 to {@code logEndOffset}
+ * @param newestEpoch the latest leader epoch in the follower's log, or -1
+ * @param keptEndOffset the follower's durable end offset, from 0 to {@code logEndOffset}
+ */
     void position(
         int handle,
         byte version,
@@ -48,15 +60,15 @@ final class ExchangeRequestReader {
   private ExchangeRequestReader() {}
 
   /**
-   * Reads a whole body. What comes before a mistake has been told by then.
-   *
-   * @throws MalformedFrameException when it is no such request, with what is wrong
-   */
+ * Decodes a request body. If it is malformed, the contents before the error have already been passed to the sink.
+ *
+ * @throws MalformedFrameException if the body is not a valid request
+ */
   static void read(ByteBuffer body, boolean poll, Sink sink) throws MalformedFrameException {
     require(body, 1, "the flags");
     int flags = body.get();
     if ((flags & ~ExchangeFormat.HELLO) != 0) {
-      throw new MalformedFrameException("it has the flags " + flags);
+      throw new MalformedFrameException("invalid request flags " + flags);
     }
     if (flags == ExchangeFormat.HELLO) {
       require(body, 24, "the hello");
@@ -65,9 +77,9 @@ final class ExchangeRequestReader {
     sink.nodeEpoch(readLong(body, 0, "the node epoch"));
     if (poll) {
       sink.poll(
-          readUnsigned(body, "the longest wait"),
-          readUnsigned(body, "the most bytes"),
-          readUnsigned(body, "the most bytes of a partition"));
+          readUnsigned(body, "the maximum wait"),
+          readUnsigned(body, "the maximum bytes"),
+          readUnsigned(body, "the maximum bytes per partition"));
     }
     while (body.hasRemaining()) {
       entry(body, sink);
@@ -78,7 +90,7 @@ final class ExchangeRequestReader {
     int key = readUnsigned(body, "an entry's handle");
     int handle = key >>> 2;
     if (handle >= ExchangeFormat.HANDLES_MAX) {
-      throw new MalformedFrameException("an entry has the handle " + handle);
+      throw new MalformedFrameException("an entry has the invalid handle " + handle);
     }
     switch (key & 3) {
       case ExchangeFormat.REMOVED -> sink.removed(handle);
@@ -87,7 +99,7 @@ final class ExchangeRequestReader {
         sink.added(handle, uuid(body), readUnsigned(body, "a partition"));
       }
       case ExchangeFormat.POSITION -> position(body, handle, sink);
-      default -> sink.kept(handle, readLong(body, 0, "a kept end offset"));
+      default -> sink.kept(handle, readLong(body, 0, "a durable end offset"));
     }
   }
 
@@ -99,14 +111,14 @@ final class ExchangeRequestReader {
     long start = readLong(body, 0, "a log start offset");
     long length = readLong(body, 0, "a distance to the log end");
     if (length > Long.MAX_VALUE - start) {
-      throw new MalformedFrameException("a log ends " + length + " behind its start " + start);
+      throw new MalformedFrameException("the log end offset overflows: length " + length + " from log start offset " + start);
     }
     long end = start + length;
-    long notKept = readLong(body, 0, "a distance to the kept end");
+    long notKept = readLong(body, 0, "a distance to the durable end offset");
     if (notKept > end) {
-      throw new MalformedFrameException("a kept end lies " + notKept + " below the end " + end);
+      throw new MalformedFrameException("the durable end offset is negative: " + notKept + " below log end offset " + end);
     }
-    int newestEpoch = readUnsigned(body, "a newest epoch") - 1;
+    int newestEpoch = readUnsigned(body, "the latest epoch") - 1;
     sink.position(handle, version, leaderEpoch, start, end, newestEpoch, end - notKept);
   }
 

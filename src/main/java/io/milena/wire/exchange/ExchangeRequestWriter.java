@@ -4,7 +4,9 @@ import java.nio.ByteBuffer;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.utils.internals.ByteUtils;
 
-/** Writes polls and updates, one after the other into the same memory. Not thread-safe. */
+/**
+ * Encodes polls and updates, one at a time, into a reused buffer. This class is not thread-safe.
+ */
 final class ExchangeRequestWriter {
   private static final int INITIAL_BYTES = 1024;
 
@@ -35,7 +37,9 @@ final class ExchangeRequestWriter {
     entries = 0;
   }
 
-  /** What a poll has before the entries. */
+  /**
+ * Writes the limits of a poll, which precede its entries.
+ */
   void poll(int maxWaitMs, int maxBytes, int partitionMaxBytes) {
     ByteUtils.writeUnsignedVarint(maxWaitMs, bytes);
     ByteUtils.writeUnsignedVarint(maxBytes, bytes);
@@ -74,12 +78,16 @@ final class ExchangeRequestWriter {
     ByteUtils.writeVarlong(keptEndOffset, bytes);
   }
 
-  /** Entries since the request was begun. */
+  /**
+ * Returns the number of entries in the current request.
+ */
   int entries() {
     return entries;
   }
 
-  /** The body; valid until the next request is begun. */
+  /**
+ * Returns the request body, which is valid until the next request is begun.
+ */
   ByteBuffer body() {
     return bytes.duplicate().flip();
   }

@@ -1,16 +1,12 @@
 package io.milena.wire.exchange;
 
 /**
- * How followers ask, under Kafka's names where Kafka has one.
+ * The settings for fetching from leaders.
  *
- * @param maxWaitMs {@code replica.fetch.wait.max.ms}: how long a leader keeps a poll when there is
- *     nothing to say
- * @param maxBytes {@code replica.fetch.response.max.bytes}: of records in one answer, but for one
- *     batch that is larger
- * @param partitionMaxBytes {@code replica.fetch.max.bytes}: of records of one partition in one
- *     answer, but for one batch that is larger
- * @param backoffMs {@code replica.fetch.backoff.ms}: before a partition whose answer could not be
- *     taken is asked for again
+ * @param maxWaitMs {@code replica.fetch.wait.max.ms}: how long a leader holds a poll when it has nothing to send
+ * @param maxBytes {@code replica.fetch.response.max.bytes}: the maximum record bytes in one response, unless a single batch is larger
+ * @param partitionMaxBytes {@code replica.fetch.max.bytes}: the maximum record bytes per partition in one response, unless a single batch is larger
+ * @param backoffMs {@code replica.fetch.backoff.ms}: the delay before a partition is fetched again after its response could not be applied
  */
 public record ExchangeSettings(int maxWaitMs, int maxBytes, int partitionMaxBytes, int backoffMs) {
 

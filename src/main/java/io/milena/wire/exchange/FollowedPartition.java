@@ -4,27 +4,36 @@ import io.milena.replication.Replica;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * A partition in a {@link FollowerLink}: what its leader has been told. A new one is made whenever
- * the partition comes to the link; everything but the marks is used on the link's thread only.
+ * The fetch state of a partition in a {@link FollowerLink}, including the position last sent to its leader. A new instance is created each time the partition is added to a link. Except for {@link #marked} and {@link #removed}, it is confined to the link's thread.
  */
 final class FollowedPartition {
   static final int NO_HANDLE = -1;
 
   final Replica replica;
 
-  /** Whether it waits to be looked at, in the link's queue of marked partitions. */
+  /**
+ * Whether it is in the link's queue of partitions to check.
+ */
   final AtomicBoolean marked = new AtomicBoolean();
 
-  /** Set once the link shall follow it no more. */
+  /**
+ * Set when the link must stop fetching the partition.
+ */
   volatile boolean removed;
 
-  /** Set once the link has it. */
+  /**
+ * Set when the link has added the partition.
+ */
   boolean added;
 
-  /** What stands for it on the present connection. */
+  /**
+ * The partition's handle on the current connection.
+ */
   int handle = NO_HANDLE;
 
-  /** Whether the leader knows a position, the one below. */
+  /**
+ * Whether a position has been sent on this connection. The following fields hold it.
+ */
   boolean told;
 
   byte version;
@@ -34,23 +43,33 @@ final class FollowedPartition {
   int toldNewestEpoch;
   long toldKeptEndOffset;
 
-  /** How many answers are with the replica: what it will say next is not known yet. */
+  /**
+ * The number of responses that the replica is still processing, during which its next position is unknown.
+ */
   int answers;
 
-  /** The leader waits for a position, even for the same one. */
+  /**
+ * Whether the leader is waiting for a position, even an unchanged one.
+ */
   boolean mustTell;
 
-  /** Nothing is told until a timer has ended. */
+  /**
+ * Whether the partition is backing off, during which no position is sent.
+ */
   boolean pausing;
 
-  /** The last answer could not be taken, and that was logged. */
+  /**
+ * Whether the last response could not be applied and the failure has been logged.
+ */
   boolean failing;
 
   FollowedPartition(Replica replica) {
     this.replica = replica;
   }
 
-  /** The connection has ended: the next one knows nothing of it. */
+  /**
+ * Resets the per-connection state.
+ */
   void forgetConnection() {
     handle = NO_HANDLE;
     told = false;

@@ -27,22 +27,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What this node follows of one leader's node: one connection, one poll at a time, and updates
- * between them. Lives on one network loop, whose thread carries the replicas' actors: what an
- * answer brings is appended where it was read. Partitions come, go and are marked from any thread.
+ * Fetches all partitions that this node follows from one leader node, over one connection with one poll in flight and updates in between. It is confined to one network loop. That loop's thread also runs the replicas' actors, so fetched records are appended on the thread that read them. Partitions can be added, removed and marked from any thread.
  *
- * <p>The connection is there while there are partitions. It holds the memory of the response being
- * read and of at most one earlier response that a slow replica still needs. While it does, the
- * records of further responses are copied, so that each slow replica holds only its own.
+ * <p>The connection stays open while there are partitions. It holds the memory of the response being read and of at most one earlier response that a slow replica still needs. While it does, the records of further responses are copied, so that each slow replica holds only its own.
  */
 final class FollowerLink implements KeptConnection.User, Runnable {
   /** While replicas hold this many bytes of copied records, the link sends no poll. */
   private static final long COPIED_BYTES_MAX = Runtime.getRuntime().maxMemory() / 16;
 
-  /** A leader that says nothing for so long beyond the longest wait is given up. */
+  /**
+ * The connection is closed if the leader sends nothing for this long beyond the maximum wait.
+ */
   private static final long SILENCE_MS_MAX = 3_000;
 
-  /** Room in an answer beside the records that were asked for: entries, and one large batch. */
+  /**
+ * The allowance in a response, beyond the requested bytes, for the entries and one oversized batch.
+ */
   private static final long ANSWER_OVERHEAD_BYTES = 128L * 1024 * 1024;
 
   private static final Logger LOG = LoggerFactory.getLogger(FollowerLink.class);
@@ -55,12 +55,16 @@ final class FollowerLink implements KeptConnection.User, Runnable {
   private final AtomicBoolean scheduled = new AtomicBoolean();
   private final ExchangeRequestWriter request = new ExchangeRequestWriter();
 
-  /** By handle; what a connection knows. */
+  /**
+ * The partitions of the current connection, indexed by handle.
+ */
   private final ArrayList<@Nullable FollowedPartition> byHandle = new ArrayList<>();
 
   private final BitSet freeHandles = new BitSet();
 
-  /** Handles given up while a poll waits, whose answer may still speak of them. */
+  /**
+ * Handles that were released during a poll. They are not reused yet, because its response may refer to them.
+ */
   private final BitSet freedHandles = new BitSet();
 
   private final KeptConnection kept;
@@ -118,7 +122,9 @@ final class FollowerLink implements KeptConnection.User, Runnable {
     return leaderId;
   }
 
-  /** Follows a partition from now on. Any thread. */
+  /**
+ * Starts fetching a partition. May be called from any thread.
+ */
   void add(FollowedPartition partition) {
     loop.execute(() -> {
       if (!closed && !partition.removed) {
@@ -130,13 +136,15 @@ final class FollowerLink implements KeptConnection.User, Runnable {
     });
   }
 
-  /** Follows a partition no more. Any thread. */
+  /**
+ * Stops fetching a partition. May be called from any thread.
+ */
   void remove(FollowedPartition partition) {
     partition.removed = true;
     loop.execute(() -> {
       if (partitions.remove(partition)) {
         if (partitions.isEmpty()) {
-          kept.close("nothing is followed there any more");
+          kept.close("no partitions are fetched from it any more");
         } else {
           mark(partition);
         }
@@ -144,12 +152,16 @@ final class FollowerLink implements KeptConnection.User, Runnable {
     });
   }
 
-  /** The leader's node has registered anew, or is elsewhere. Any thread. */
+  /**
+ * Retries connecting immediately, because the leader's node has re-registered or moved. May be called from any thread.
+ */
   void nodeChanged() {
     loop.execute(kept::retryNow);
   }
 
-  /** Has a partition looked at: its view has changed. Any thread. */
+  /**
+ * Schedules a check of a partition whose view has changed. May be called from any thread.
+ */
   void mark(FollowedPartition partition) {
     if (partition.marked.compareAndSet(false, true)) {
       marked.add(partition);
@@ -159,16 +171,20 @@ final class FollowerLink implements KeptConnection.User, Runnable {
     }
   }
 
-  /** Ends the link for good. Any thread. */
+  /**
+ * Closes the link permanently. May be called from any thread.
+ */
   void close() {
     loop.execute(() -> {
       closed = true;
       partitions.clear();
-      kept.close("this node stops");
+      kept.close("this node is shutting down");
     });
   }
 
-  /** Says what there is to say; on the loop's thread. */
+  /**
+ * Sends any pending request. Runs on the loop's thread.
+ */
   @Override
   public void run() {
     scheduled.set(false);
@@ -194,7 +210,7 @@ final class FollowerLink implements KeptConnection.User, Runnable {
     connection = null;
     saidHello = false;
     polling = false;
-    // Also of those that are not followed any more: the next connection has other uses for handles.
+    // This includes removed partitions, because the next connection assigns handles afresh.
     for (FollowedPartition known : byHandle) {
       if (known != null) {
         known.forgetConnection();
@@ -206,7 +222,9 @@ final class FollowerLink implements KeptConnection.User, Runnable {
     partitions.forEach(this::mark);
   }
 
-  /** Sends a poll if none waits, else an update if there is something to say. */
+  /**
+ * Sends a poll if none is in flight, or else an update if anything has changed.
+ */
   private void say() {
     PeerConnection open = connection;
     if (open == null || open.hasUnsent() || !deliveries.isEmpty()) {
@@ -244,7 +262,9 @@ final class FollowerLink implements KeptConnection.User, Runnable {
         request.body());
   }
 
-  /** Adds to the request what the leader does not know of a partition. */
+  /**
+ * Adds the changes to a partition since its last report to the request.
+ */
   private void tell(FollowedPartition partition) {
     ReplicaView view = partition.replica.view();
     if (partition.removed
@@ -329,7 +349,7 @@ final class FollowerLink implements KeptConnection.User, Runnable {
       return;
     }
     if (!polling || correlationId != lastPoll) {
-      kept.refuse("it answered poll " + correlationId + " instead of " + lastPoll);
+      kept.refuse("the response is for poll " + correlationId + " instead of " + lastPoll);
       return;
     }
     polling = false;
@@ -360,11 +380,11 @@ final class FollowerLink implements KeptConnection.User, Runnable {
                       compaction,
                       records));
       if (error != Errors.NONE) {
-        kept.refuse("it refused this node with " + error);
+        kept.refuse("it rejected this node with " + error);
         return;
       }
     } catch (MalformedFrameException e) {
-      kept.refuse("it sent an answer that is none: " + e.getMessage());
+      kept.refuse("it sent a malformed response: " + e.getMessage());
       return;
     }
     freeHandles.or(freedHandles);
@@ -390,7 +410,7 @@ final class FollowerLink implements KeptConnection.User, Runnable {
         || partition.toldLeaderEpoch != leaderEpoch) {
       return;
     }
-    // With any of these the leader has answered the position, and waits for the next.
+    // Any of these consumes the position, and the leader then waits for the next one.
     partition.mustTell |= records.hasRemaining() || diverging != null || error != Errors.NONE;
     partition.answers++;
     if (records.hasRemaining()) {
@@ -460,7 +480,9 @@ final class FollowerLink implements KeptConnection.User, Runnable {
     return done.state() == Future.State.FAILED ? done.exceptionNow() : null;
   }
 
-  /** The replica has taken an answer, or could not. */
+  /**
+ * Called when the replica has applied a response or failed to.
+ */
   private void taken(FollowedPartition partition, @Nullable Throwable failure) {
     partition.answers--;
     if (failure == null && partition.answers > 0) {
@@ -475,8 +497,7 @@ final class FollowerLink implements KeptConnection.User, Runnable {
     if (failure != null && !partition.failing) {
       partition.failing = true;
       LOG.warn(
-          "{} could not take what its leader, node {}, sent ({}); it is asked for again every {}"
-              + " ms",
+          "Failed to apply the fetch response for {} from leader node {} ({}); retrying every {} ms",
           partition,
           leaderId,
           String.valueOf(failure.getMessage()),
@@ -487,7 +508,9 @@ final class FollowerLink implements KeptConnection.User, Runnable {
     }
   }
 
-  /** Says nothing of a partition for some time. */
+  /**
+ * Suspends fetching a partition for a delay.
+ */
   private void pause(FollowedPartition partition, long delayMs) {
     partition.pausing = true;
     var _ =

@@ -26,13 +26,9 @@ import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The followers' side of the exchange: has every replica of this node that follows fetch from its
- * leader, over one {@link FollowerLink} for each node that leads any of them. Which replicas there
- * are it learns from metadata images (subscribe it behind the replicas), whom they follow from
- * their views. Any thread.
+ * The follower side of the fetch protocol between replicas. It makes every local follower fetch from its leader, over one {@link FollowerLink} per leader node. It discovers replicas from metadata images, so it must be subscribed after the replicas, and it learns their leaders from their views. This class is thread-safe.
  *
- * <p>A replica whose set another node leads has a {@link Watch}; a node that follows nothing has no
- * link and no watch.
+ * <p>Only a replica whose replica set is led by another node has a {@link Watch}. A node without followers therefore has no links and no listeners.
  */
 public final class FollowerLinks implements MetadataService.MetadataListener {
 
@@ -50,11 +46,13 @@ public final class FollowerLinks implements MetadataService.MetadataListener {
   private final Map<Integer, FollowerLink> byLeader = new ConcurrentHashMap<>();
   private volatile boolean closed;
 
-  // Guarded by this. A watch never takes this monitor while it holds its own.
+  // Guarded by this. A view listener never acquires this monitor while it holds its own.
   private final Map<Uuid, Map<Integer, Watched>> byTopic = new HashMap<>();
   private final Map<Integer, Set<Watched>> bySet = new HashMap<>();
 
-  /** A replica of this node, and its watch while another node leads. */
+  /**
+ * A local replica, and its view listener while another node is the leader.
+ */
   private static final class Watched {
     final Replica replica;
     final int setId;
@@ -67,10 +65,12 @@ public final class FollowerLinks implements MetadataService.MetadataListener {
   }
 
   /**
-   * @param nodeEpoch of this node's registration, as it is at the moment
-   * @param loops that the links live on, in turn
-   * @param heard told of a leader's node with every answer
-   */
+ * Creates the follower side.
+ *
+ * @param nodeEpoch supplies the current epoch of this node's registration
+ * @param loops the network loops over which the links are distributed
+ * @param heard called with the leader's node ID for every response
+ */
   public FollowerLinks(
       int nodeId,
       Uuid clusterId,
@@ -122,7 +122,9 @@ public final class FollowerLinks implements MetadataService.MetadataListener {
     return clock;
   }
 
-  /** Where a node is reached by the others; null for one not registered. */
+  /**
+ * Returns a node's inter-node address, or null if the node is not registered.
+ */
   @Nullable InetSocketAddress address(int node) {
     NodeImage image = metadata.image().nodes().get(node);
     if (image == null) {
@@ -132,7 +134,9 @@ public final class FollowerLinks implements MetadataService.MetadataListener {
     return InetSocketAddress.createUnresolved(first.host(), first.port());
   }
 
-  /** Nodes that are or were followed. */
+  /**
+ * Returns the number of nodes that this node fetches from or has fetched from.
+ */
   public int linkCount() {
     return byLeader.size();
   }
@@ -187,7 +191,7 @@ public final class FollowerLinks implements MetadataService.MetadataListener {
     }
   }
 
-  // Whether it is the same one is what matters.
+  // Replicas are compared by identity.
   @SuppressWarnings("ReferenceEquality")
   private boolean isCurrent(Watched watched, TopicImage topic) {
     TopicPartition partition = watched.replica.partition();
@@ -195,7 +199,9 @@ public final class FollowerLinks implements MetadataService.MetadataListener {
         && topic.partitions().get(partition.partition()).replicaSetId() == watched.setId;
   }
 
-  /** What nobody else leads needs no watch, and pays for none. */
+  /**
+ * Adds or removes the view listener, so that only replicas with a remote leader incur its cost.
+ */
   private void update(Watched watched, MetadataImage image) {
     ReplicaSetImage set = image.replicaSets().get(watched.setId);
     boolean follows =
@@ -228,7 +234,9 @@ public final class FollowerLinks implements MetadataService.MetadataListener {
     }
   }
 
-  /** The link to a leader's node, a new one if need be; null once there are no more. */
+  /**
+ * Returns the link to a leader node, creating it if necessary, or null after {@link #close}.
+ */
   @Nullable FollowerLink linkTo(int leaderId) {
     if (closed) {
       return null;
@@ -237,7 +245,9 @@ public final class FollowerLinks implements MetadataService.MetadataListener {
         leaderId, _ -> new FollowerLink(this, leaderId, loops.get(leaderId % loops.size())));
   }
 
-  /** Follows nothing any more; before the network loops are stopped. */
+  /**
+ * Stops all fetching. Must be called before the network loops are stopped.
+ */
   public void close() {
     List<Watched> all = new ArrayList<>();
     synchronized (this) {

@@ -17,32 +17,39 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A connection to another node that is there while it is wanted: opened, opened anew when it
- * breaks, and given up when nothing is heard by it. Attempts follow each other after {@link
- * #RECONNECT_MS_MIN}, then after twice as long each time up to {@link #RECONNECT_MS_MAX}, until
- * {@link #works()} has been said. Lives on one network loop.
+ * Maintains a connection to another node while it is needed. It reconnects after a failure, and closes a connection that receives nothing for too long. The reconnect backoff starts at {@link #RECONNECT_MS_MIN}, doubles up to {@link #RECONNECT_MS_MAX}, and is reset by {@link #works()}. It is confined to one network loop.
  */
 final class KeptConnection implements PeerConnection.Listener {
   static final long RECONNECT_MS_MIN = 50;
   static final long RECONNECT_MS_MAX = 1_000;
 
-  /** An attempt that takes longer is given up: the next one begins with a fresh SYN. */
+  /**
+ * The timeout of a connection attempt, after which the next one starts with a new SYN.
+ */
   static final long CONNECT_MS_MAX = 2_000;
 
   private static final Logger LOG = LoggerFactory.getLogger(KeptConnection.class);
 
-  /** Who uses it. Everything is called on the loop's thread. */
+  /**
+ * The callbacks of the connection's owner. All are called on the loop's thread.
+ */
   interface User {
-    /** Requests can be sent. */
+    /**
+ * Called when requests can be sent.
+ */
     void connected(PeerConnection open);
 
     /** See {@link PeerConnection.Listener#answered}. */
     void answered(int correlationId, ByteBuffer body, ReceivedBytes memory);
 
-    /** What waited has been sent: see {@link PeerConnection#hasUnsent}. */
+    /**
+ * Called when all queued requests have been sent; see {@link PeerConnection#hasUnsent}.
+ */
     void drained();
 
-    /** A connection that was there has ended; another one will come if it is still wanted. */
+    /**
+ * Called when an established connection has closed. It is reopened if it is still needed.
+ */
     void disconnected();
   }
 
@@ -60,21 +67,27 @@ final class KeptConnection implements PeerConnection.Listener {
   private boolean wanted;
   private boolean connected;
 
-  /** An attempt is under way, or waits for its time. */
+  /**
+ * Whether a connection attempt is in progress or scheduled.
+ */
   private boolean trying;
 
-  /** Tells an attempt that was overtaken that it was. */
+  /**
+ * The number of the current attempt, by which a superseded attempt is detected.
+ */
   private int attempt;
 
   private long reconnectMs = RECONNECT_MS_MIN;
   private boolean failureLogged;
 
   /**
-   * @param nodeId of the other node, for logs
-   * @param addresses where it is at the moment, unresolved; null when that is not known
-   * @param answerMaxBytes largest answer taken
-   * @param silenceMs a connection by which nothing was heard for so long is given up
-   */
+ * Creates a connection that is not open yet.
+ *
+ * @param nodeId the other node's ID, for log messages
+ * @param addresses supplies the node's current unresolved address, or null if it is unknown
+ * @param answerMaxBytes the maximum response size
+ * @param silenceMs the time without incoming data after which the connection is closed
+ */
   KeptConnection(
       int nodeId,
       NetworkLoop loop,
@@ -92,7 +105,9 @@ final class KeptConnection implements PeerConnection.Listener {
     this.user = user;
   }
 
-  /** There shall be a connection. */
+  /**
+ * Connects if necessary, and stays connected until {@link #close}.
+ */
   void open() {
     wanted = true;
     if (connection == null && !trying) {
@@ -100,7 +115,9 @@ final class KeptConnection implements PeerConnection.Listener {
     }
   }
 
-  /** There shall be none. */
+  /**
+ * Closes the connection and stops reconnecting.
+ */
   void close(String reason) {
     wanted = false;
     giveUpAttempt();
@@ -110,7 +127,9 @@ final class KeptConnection implements PeerConnection.Listener {
     }
   }
 
-  /** The other node may be elsewhere, or back: the next attempt is made at once. */
+  /**
+ * Retries connecting immediately, because the other node may have moved or restarted.
+ */
   void retryNow() {
     if (wanted && connection == null) {
       giveUpAttempt();
@@ -119,19 +138,23 @@ final class KeptConnection implements PeerConnection.Listener {
     }
   }
 
-  /** Ends the present connection, whose peer did something wrong. */
+  /**
+ * Closes the current connection because of a peer error. It is reopened after the backoff.
+ */
   void refuse(String reason) {
     if (connection != null) {
       connection.close(reason);
     }
   }
 
-  /** The other node has answered as it should. */
+  /**
+ * Resets the backoff after a valid response.
+ */
   void works() {
     reconnectMs = RECONNECT_MS_MIN;
     if (failureLogged) {
       failureLogged = false;
-      LOG.info("the connection to node {} at {} works again", nodeId, address);
+      LOG.info("Connection to node {} at {} restored", nodeId, address);
     }
   }
 
@@ -153,7 +176,7 @@ final class KeptConnection implements PeerConnection.Listener {
       return;
     }
     address = unresolved.getHostString() + ":" + unresolved.getPort();
-    // A name may take seconds to resolve.
+    // Resolving a host name can block for seconds.
     Thread.ofVirtual()
         .name("milena-resolve")
         .start(() -> {
@@ -163,7 +186,7 @@ final class KeptConnection implements PeerConnection.Listener {
           } catch (UnknownHostException e) {
             loop.execute(() -> {
               if (current == attempt) {
-                tryLater("its name " + unresolved.getHostString() + " is not known");
+                tryLater("its host name " + unresolved.getHostString() + " cannot be resolved");
               }
             });
             return;
@@ -190,7 +213,7 @@ final class KeptConnection implements PeerConnection.Listener {
     if (!failureLogged) {
       failureLogged = true;
       LOG.warn(
-          "there is no connection to node {}{}: {}; it is tried again every {} ms",
+          "No connection to node {}{}: {}; retrying every {} ms",
           nodeId,
           address.isEmpty() ? "" : " at " + address,
           reason,
@@ -220,7 +243,7 @@ final class KeptConnection implements PeerConnection.Listener {
     }
     long silentNanos = clock.monotonicNanos() - watched.lastHeardNanos();
     if (silentNanos > TimeUnit.MILLISECONDS.toNanos(silenceMs)) {
-      watched.close("nothing was heard of it for " + silenceMs + " ms");
+      watched.close("it sent nothing for " + silenceMs + " ms");
     } else {
       watch();
     }

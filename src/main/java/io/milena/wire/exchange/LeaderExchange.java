@@ -25,9 +25,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The leaders' side of the exchange: serves the nodes that follow partitions led here, one {@link
- * LeaderSession} for each connection. Subscribe it to metadata images behind the replicas. Any
- * thread.
+ * The leader side of the fetch protocol between replicas. It serves the nodes that follow local partitions, with one {@link LeaderSession} per connection. It must be subscribed to metadata images after the replicas. This class is thread-safe.
  */
 public final class LeaderExchange implements MetadataService.MetadataListener {
 
@@ -44,8 +42,10 @@ public final class LeaderExchange implements MetadataService.MetadataListener {
   private final Set<LeaderSession> sessions = ConcurrentHashMap.newKeySet();
 
   /**
-   * @param heard told of a follower's node with every poll
-   */
+ * Creates the leader side.
+ *
+ * @param heard called with the follower's node ID for every poll
+ */
   public LeaderExchange(
       int nodeId,
       Uuid clusterId,
@@ -63,7 +63,9 @@ public final class LeaderExchange implements MetadataService.MetadataListener {
     this.clock = clock;
   }
 
-  /** The APIs to be served on the Kafka listeners. */
+  /**
+ * Returns the APIs to serve on the Kafka listeners.
+ */
   public List<PrivateApi> apis() {
     return List.of(
         new SessionApi(PrivateApi.EXCHANGE, "EXCHANGE", false, LeaderSession::onPoll),
@@ -77,7 +79,9 @@ public final class LeaderExchange implements MetadataService.MetadataListener {
             }));
   }
 
-  /** Sessions that are open. */
+  /**
+ * Returns the number of open sessions.
+ */
   public int sessionCount() {
     return sessions.size();
   }
@@ -108,7 +112,9 @@ public final class LeaderExchange implements MetadataService.MetadataListener {
     sessions.remove(session);
   }
 
-  /** The replica of a partition on this node, or null when there is none (yet, or any more). */
+  /**
+ * Returns the local replica of a partition, or null if there is none.
+ */
   @Nullable Replica find(Uuid topicId, int partition) {
     TopicImage topic = metadata.image().topic(topicId);
     if (topic == null) {
@@ -117,7 +123,9 @@ public final class LeaderExchange implements MetadataService.MetadataListener {
     return replicas.find(topicId, new TopicPartition(topic.name(), partition));
   }
 
-  /** Why a node is refused that says hello; NONE when it is not. */
+  /**
+ * Returns NONE if a hello is addressed to this cluster and node, or else the error.
+ */
   Errors checkHello(Uuid askedClusterId, int askedNodeId) {
     if (!askedClusterId.equals(clusterId)) {
       return Errors.INCONSISTENT_CLUSTER_ID;
@@ -126,9 +134,8 @@ public final class LeaderExchange implements MetadataService.MetadataListener {
   }
 
   /**
-   * Why a node is refused: it must be registered, and in this very life. An image that lags behind
-   * the registration refuses it as well; the node tries again.
-   */
+ * Returns NONE if the follower is registered with this node epoch, or else the error. If this node's image lags behind the registration, the follower is rejected too and retries.
+ */
   Errors checkRegistration(int askingNodeId, long nodeEpoch) {
     NodeImage node = metadata.image().nodes().get(askingNodeId);
     if (node == null) {

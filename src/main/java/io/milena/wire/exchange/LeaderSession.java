@@ -28,26 +28,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What one follower's node follows here, over one connection. Lives on the connection's network
- * thread; views that are published on other threads only mark their partition.
+ * The fetch session of one follower node on one connection. It is confined to the connection's network thread; other threads that publish views only mark the partition.
  *
- * <p>A poll is answered as soon as a follower is owed records, a divergence or an error; a moved
- * high watermark alone waits {@link #NEWS_DELAY_MS} for company. Partitions are served in the order
- * in which they came to be owed something, and one that did not fit into an answer keeps its place;
- * one that was served is owed nothing until its follower says where it stands now. Between polls
- * nothing runs, and each partition is marked once at most: so that what a session holds is bounded
- * by its partitions, and by one answer of the bytes that the follower asked for and one batch.
+ * <p>A poll completes as soon as there are records, a diverging epoch or an error to send. A high watermark change alone is delayed by {@link #NEWS_DELAY_MS}, so that records can accompany it. Partitions are served in the order in which they became ready, and one that does not fit into a response keeps its position in the queue. A partition that was served gets nothing more until the follower sends its new position. Nothing runs between polls, and each partition is marked at most once. A session's memory is therefore bounded by its partitions and by one response, which holds the requested bytes plus one batch.
  *
- * <p>Records are read by a {@link PartitionRead} for each partition. A response contains the reads
- * that have finished, so a read that blocks delays only its own partition.
+ * <p>Records are read by a {@link PartitionRead} for each partition. A response contains the reads that have finished, so a read that blocks delays only its own partition.
  */
 final class LeaderSession
     implements ConnectionContext.Attachment, ExchangeRequestReader.Sink, Runnable {
 
-  /** How long a high watermark that moved waits for records to go with. */
+  /**
+ * How long a high watermark change is delayed in the hope of sending it together with records.
+ */
   static final long NEWS_DELAY_MS = 5;
 
-  /** No answer is larger, whatever the follower asks for; but for one batch that is. */
+  /**
+ * The upper bound for the requested response size. Only a single larger batch can exceed it.
+ */
   static final int ANSWER_BYTES_MAX = 16 * 1024 * 1024;
 
   private static final int WAIT_MS_MAX = 30_000;
@@ -74,19 +71,25 @@ final class LeaderSession
   private int partitionMaxBytes;
   private boolean closed;
 
-  /** The poll that waits; and its timers. */
+  /**
+ * The pending poll, or null. The following fields are its timers.
+ */
   private @Nullable CompletableFuture<PrivateAnswer> held;
 
   private ConnectionContext.@Nullable TimerTask waitTimer;
   private ConnectionContext.@Nullable TimerTask newsTimer;
 
-  /** Whether a poll waits, so that marking a partition wakes the session. */
+  /**
+ * Whether a poll is pending, in which case marking a partition wakes the session.
+ */
   private volatile boolean polled;
 
   /**
-   * @param connection of its first request: outlives that as far as threads and timers go
-   * @param version the version of the connection's first request, which all responses use
-   */
+ * Creates a session.
+ *
+ * @param connection the context of the first request, whose thread and timers remain usable after that request
+ * @param version the version of the connection's first request, which all responses use
+ */
   LeaderSession(LeaderExchange exchange, ConnectionContext connection, short version) {
     this.version = version;
     this.exchange = exchange;
@@ -95,7 +98,7 @@ final class LeaderSession
 
   CompletionStage<PrivateAnswer> onPoll(ByteBuffer body) throws MalformedFrameException {
     if (held != null) {
-      throw new MalformedFrameException("a poll came while another one waits");
+      throw new MalformedFrameException("a poll arrived while another one is pending");
     }
     ExchangeRequestReader.read(body, true, this);
     if (refusal != Errors.NONE) {
@@ -118,7 +121,7 @@ final class LeaderSession
   private ExchangeAnswer refused(Errors error) {
     refusal = error;
     LOG.debug(
-        "node {} (epoch {}) at {} may not follow partitions here: {}",
+        "Rejected replica fetch from node {} (epoch {}) at {}: {}",
         follower,
         nodeEpoch,
         connection.clientAddress(),
@@ -134,7 +137,9 @@ final class LeaderSession
     }
   }
 
-  /** Topics were created, deleted or changed. Any thread. */
+  /**
+ * Called when topics were created, deleted or changed. May be called from any thread.
+ */
   void topicsChanged(Set<Uuid> topics) {
     connection.execute(() -> {
       for (ServedPartition partition : partitions.all()) {
@@ -146,7 +151,9 @@ final class LeaderSession
     });
   }
 
-  /** Nodes were registered or changed: the follower's may have begun another life. Any thread. */
+  /**
+ * Rechecks the follower's node epoch after node registrations changed. May be called from any thread.
+ */
   void nodesChanged() {
     connection.execute(() -> {
       CompletableFuture<PrivateAnswer> waiting = held;
@@ -158,7 +165,9 @@ final class LeaderSession
     });
   }
 
-  /** Has a partition looked at before the next answer. Any thread. */
+  /**
+ * Schedules a check of a partition before the next response. May be called from any thread.
+ */
   void mark(ServedPartition partition) {
     if (partition.marked.compareAndSet(false, true)) {
       marked.add(partition);
@@ -168,7 +177,9 @@ final class LeaderSession
     }
   }
 
-  /** Looks at what was marked, and answers the poll if there is something. */
+  /**
+ * Checks the marked partitions, and completes the poll if there is something to send.
+ */
   @Override
   public void run() {
     scheduled.set(false);
@@ -229,14 +240,16 @@ final class LeaderSession
     try {
       next = nextAnswer();
     } catch (RuntimeException failure) {
-      // The connection ends with it, and the follower begins anew.
+      // This closes the connection, and the follower starts a new session.
       waiting.completeExceptionally(failure);
       return;
     }
     waiting.complete(next);
   }
 
-  /** No poll waits any more. */
+  /**
+ * Clears the pending poll and its timers.
+ */
   private void endWait() {
     held = null;
     polled = false;
@@ -274,12 +287,14 @@ final class LeaderSession
       try {
         lookAt(next);
       } catch (RuntimeException failure) {
-        LOG.error("following {} by node {} is stuck for now", next, follower, failure);
+        LOG.error("Failed to check partition {} for follower node {}", next, follower, failure);
       }
     }
   }
 
-  /** Acknowledges what the follower has, and finds out what it is owed. */
+  /**
+ * Reports the follower's position to the replica, and determines what to send to the follower.
+ */
   private void lookAt(ServedPartition partition) {
     Replica replica = partition.replica;
     ReplicaView view = replica == null ? null : leaderView(partition, replica);
@@ -320,7 +335,9 @@ final class LeaderSession
     }
   }
 
-  /** Whether a throttle keeps its records back for now; then it is looked at again. */
+  /**
+ * Returns whether the replication throttle delays a partition. If so, a timer checks it again later.
+ */
   private boolean isPostponed(ServedPartition partition, Replica replica) {
     if (partition.postponed) {
       return true;
@@ -365,9 +382,8 @@ final class LeaderSession
   }
 
   /**
-   * The newest view, if this node leads in the follower's epoch. If it does not, there is nothing
-   * to say: whoever lags behind the metadata will learn of the epoch by its own image.
-   */
+ * Returns the latest view if this node is the leader in the follower's leader epoch, or else null. No error is sent in that case, because the node with the stale epoch will learn the new one from its own metadata.
+ */
   private static @Nullable ReplicaView leaderView(ServedPartition partition, Replica replica) {
     ReplicaView view = replica.view();
     return view.role() == ReplicaRole.LEADER && view.leaderEpoch() == partition.leaderEpoch
@@ -379,7 +395,9 @@ final class LeaderSession
     return Divergence.of(view.log(), partition.logEndOffset, partition.newestEpoch);
   }
 
-  /** Adds to the answer what the follower is owed by now. */
+  /**
+ * Adds a partition's pending data to the response.
+ */
   private void serve(ServedPartition partition) {
     Replica replica = partition.replica;
     ReplicaView view = replica == null ? null : leaderView(partition, replica);
@@ -417,7 +435,7 @@ final class LeaderSession
       }
       if (read.failure() != null) {
         LOG.error(
-            "reading {} at offset {} for node {} failed: {}",
+            "Failed to read {} at offset {} for node {}: {}",
             partition,
             read.offset,
             follower,
@@ -427,7 +445,7 @@ final class LeaderSession
       }
       records = read.records();
     } else if (partition.logEndOffset < view.log().logEndOffset()) {
-      // It was owed something else first, and its records are still to be read.
+      // It was queued for another reason, and its records have not been read yet.
       mark(partition);
     }
     if (records != null) {
@@ -464,10 +482,10 @@ final class LeaderSession
   public void hello(Uuid clusterId, int askedNodeId, int askingNodeId)
       throws MalformedFrameException {
     if (follower != UNKNOWN_NODE) {
-      throw new MalformedFrameException("it says hello a second time");
+      throw new MalformedFrameException("duplicate hello");
     }
     if (askingNodeId < 0) {
-      throw new MalformedFrameException("it comes from node " + askingNodeId);
+      throw new MalformedFrameException("invalid follower node ID " + askingNodeId);
     }
     follower = askingNodeId;
     refusal = exchange.checkHello(clusterId, askedNodeId);
@@ -476,7 +494,7 @@ final class LeaderSession
   @Override
   public void nodeEpoch(long epoch) throws MalformedFrameException {
     if (follower == UNKNOWN_NODE) {
-      throw new MalformedFrameException("it does not begin with a hello");
+      throw new MalformedFrameException("the first request has no hello");
     }
     nodeEpoch = epoch;
     if (refusal == Errors.NONE) {
@@ -528,7 +546,7 @@ final class LeaderSession
     ServedPartition partition = partitions.get(handle);
     if (keptEndOffset > partition.logEndOffset) {
       throw new MalformedFrameException(
-          "%d is kept of %s, which ends at %d"
+          "the follower's durable offset %d for %s exceeds its log end offset %d"
               .formatted(keptEndOffset, partition, partition.logEndOffset));
     }
     partition.keptEndOffset = keptEndOffset;
@@ -536,7 +554,9 @@ final class LeaderSession
     mark(partition);
   }
 
-  /** Looks the replica up: it may have come, gone or come again. */
+  /**
+ * Looks up the replica again, because it may have been created, deleted or recreated.
+ */
   private void resolve(ServedPartition partition) {
     partition.follow(exchange.find(partition.topicId, partition.partition));
   }

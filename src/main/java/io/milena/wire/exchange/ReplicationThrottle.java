@@ -16,11 +16,7 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which replication of a node is throttled (KIP-73): that of the replicas a topic names in {@code
- * leader.replication.throttled.replicas} and {@code follower.replication.throttled.replicas}, at
- * the node's {@code leader.} and {@code follower.replication.throttled.rate}, and only while the
- * follower is not in sync: a reassignment must not keep acknowledgements waiting. Subscribe it to
- * metadata images. Any thread.
+ * Applies the replication throttles of KIP-73. The replicas listed in a topic's {@code leader.replication.throttled.replicas} and {@code follower.replication.throttled.replicas} are limited to the node's {@code leader.replication.throttled.rate} and {@code follower.replication.throttled.rate}. Followers in the ISR are never throttled, so that a reassignment does not delay acknowledgements. It must be subscribed to metadata images. This class is thread-safe.
  */
 public final class ReplicationThrottle implements MetadataService.MetadataListener {
 
@@ -33,15 +29,21 @@ public final class ReplicationThrottle implements MetadataService.MetadataListen
   private final Side following = new Side();
   private volatile MetadataImage image = MetadataImage.EMPTY;
 
-  /** What a node sends, or what it takes. */
+  /**
+ * The throttle state of either the leader side or the follower side.
+ */
   private static final class Side {
     final ReplicationQuota quota = new ReplicationQuota();
 
-    /** By topic, its partitions; null for all of them. */
+    /**
+ * The throttled partitions, by topic.
+ */
     final Map<String, Throttled> topics = new ConcurrentHashMap<>();
   }
 
-  /** Partitions of a topic; all of them where there is no set. */
+  /**
+ * The throttled partitions of a topic. A null set means all of them.
+ */
   private record Throttled(@Nullable Set<Integer> partitions) {
     boolean contains(int partition) {
       return partitions == null || partitions.contains(partition);
@@ -53,9 +55,11 @@ public final class ReplicationThrottle implements MetadataService.MetadataListen
   }
 
   /**
-   * @param leadingRate {@code leader.replication.throttled.rate}, bytes per second
-   * @param followingRate {@code follower.replication.throttled.rate}
-   */
+ * Sets the rates.
+ *
+ * @param leadingRate {@code leader.replication.throttled.rate}, in bytes per second
+ * @param followingRate {@code follower.replication.throttled.rate}, in bytes per second
+ */
   public void limit(long leadingRate, long followingRate, long nowNanos) {
     leading.quota.limit(leadingRate, nowNanos);
     following.quota.limit(followingRate, nowNanos);
@@ -82,7 +86,9 @@ public final class ReplicationThrottle implements MetadataService.MetadataListen
     }
   }
 
-  /** Those of this node; null when there are none. */
+  /**
+ * Returns the partitions that a throttled-replicas list names for this node, or null if there are none.
+ */
   private @Nullable Throttled parse(String list) {
     if (list.trim().equals(ALL)) {
       return new Throttled(null);
@@ -97,24 +103,32 @@ public final class ReplicationThrottle implements MetadataService.MetadataListen
     return partitions.isEmpty() ? null : new Throttled(Set.copyOf(partitions));
   }
 
-  /** How long a leader here must not send a follower records; 0 when it may. */
+  /**
+ * Returns how long a local leader must wait before sending records to a follower, or 0.
+ */
   long leadingDelayMs(Replica leader, int follower, long nowNanos) {
     return isThrottled(leading, leader, follower) ? leading.quota.delayMs(nowNanos) : 0;
   }
 
-  /** A leader here has sent a follower records. */
+  /**
+ * Records bytes that a local leader has sent to a follower.
+ */
   void sent(Replica leader, int follower, long bytes, long nowNanos) {
     if (isThrottled(leading, leader, follower)) {
       leading.quota.record(bytes, nowNanos);
     }
   }
 
-  /** How long a follower here must not ask for records; 0 when it may. */
+  /**
+ * Returns how long a local follower must wait before fetching, or 0.
+ */
   long followingDelayMs(Replica follower, long nowNanos) {
     return isThrottled(following, follower, nodeId) ? following.quota.delayMs(nowNanos) : 0;
   }
 
-  /** A follower here has got records. */
+  /**
+ * Records bytes that a local follower has received.
+ */
   void taken(Replica follower, long bytes, long nowNanos) {
     if (isThrottled(following, follower, nodeId)) {
       following.quota.record(bytes, nowNanos);

@@ -6,15 +6,18 @@ import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A partition of a {@link LeaderSession}: what its follower has said, and what it has been told.
- * The listener of the replica's views; everything else is used on the session's thread only.
+ * The state of a partition in a {@link LeaderSession}: the follower's last position and the values last sent to it. It listens to the replica's views, and is otherwise confined to the session's thread.
  */
 final class ServedPartition implements Runnable {
 
-  /** What the follower is owed at the moment. */
+  /**
+ * What is pending for the follower, in increasing order of urgency.
+ */
   enum Owed {
     NOTHING,
-    /** High watermark or log start offset have moved: no haste. */
+    /**
+ * The high watermark or log start offset has changed, which is not urgent.
+ */
     NEWS,
     /** Records, which have not been read yet. */
     RECORDS,
@@ -29,15 +32,21 @@ final class ServedPartition implements Runnable {
   final Uuid topicId;
   final int partition;
 
-  /** Whether it waits to be looked at, in the session's queue of marked partitions. */
+  /**
+ * Whether it is in the session's queue of partitions to check.
+ */
   final AtomicBoolean marked = new AtomicBoolean();
 
-  /** Null while this node has none. */
+  /**
+ * The local replica, or null if there is none.
+ */
   @Nullable Replica replica;
 
   boolean removed;
 
-  /** True from the first position on until it has been answered, then again with the next. */
+  /**
+ * Whether the follower has sent a position that no response has consumed yet.
+ */
   boolean positioned;
 
   byte version;
@@ -47,28 +56,40 @@ final class ServedPartition implements Runnable {
   int newestEpoch;
   long keptEndOffset;
 
-  /** Up to where it had the records that it was sent last, or {@link #NOT_TOLD}. */
+  /**
+ * The offset from which records were last sent, or {@link #NOT_TOLD}.
+ */
   long sentFrom = NOT_TOLD;
 
-  /** Whether the position has been found to agree with the leader's log. */
+  /**
+ * Whether the position has been verified not to diverge from the leader's log.
+ */
   boolean agrees;
 
-  /** Whether the leader has yet to hear of the position, or of more that is kept. */
+  /**
+ * Whether the position or a new durable end offset has yet to be reported to the leader replica.
+ */
   boolean unacknowledged;
 
-  /** Its records are held back by a throttle, until a timer has ended. */
+  /**
+ * Whether the replication throttle is delaying its records until a timer fires.
+ */
   boolean postponed;
 
   /** The read of its next records, from its start until its result is sent or discarded. */
   @Nullable PartitionRead read;
 
-  /** In which of the session's queues it is. */
+  /**
+ * Determines which of the session's queues it is in.
+ */
   Owed owed = Owed.NOTHING;
 
   long toldHighWatermark = NOT_TOLD;
   long toldLogStartOffset = NOT_TOLD;
 
-  /** The present position was answered with nothing but the two above. */
+  /**
+ * Whether a response to the current position carried only the high watermark and log start offset.
+ */
   boolean toldNews;
 
   ServedPartition(LeaderSession session, int handle, Uuid topicId, int partition) {
@@ -78,7 +99,9 @@ final class ServedPartition implements Runnable {
     this.partition = partition;
   }
 
-  /** Its follower says where it stands: what it is owed is to be found out anew. */
+  /**
+ * Records the follower's new position, which must then be checked again.
+ */
   void stand(
       byte newVersion,
       int newLeaderEpoch,
@@ -87,13 +110,13 @@ final class ServedPartition implements Runnable {
       int newNewestEpoch,
       long newKeptEndOffset) {
     if (toldNews) {
-      // They may have crossed with this position, and are dropped then.
+      // The follower discards that response if it crossed with this position, so send it again.
       toldNews = false;
       toldHighWatermark = NOT_TOLD;
     }
     Replica current = replica;
     if (newLogEndOffset == sentFrom && current != null) {
-      current.suspect(newLogEndOffset); // It could not take what it was sent from there.
+      current.suspect(newLogEndOffset); // The follower could not append the records from this offset.
     }
     sentFrom = NOT_TOLD;
     positioned = true;
@@ -107,8 +130,10 @@ final class ServedPartition implements Runnable {
     unacknowledged = true;
   }
 
-  /** Listens to this node's replica of it from now on, if there is one. */
-  @SuppressWarnings("ReferenceEquality") // Whether it is the same one is what matters.
+  /**
+ * Moves the view listener to the given local replica, if there is one.
+ */
+  @SuppressWarnings("ReferenceEquality") // Replicas are compared by identity.
   void follow(@Nullable Replica now) {
     Replica before = replica;
     if (now == before) {
@@ -123,14 +148,18 @@ final class ServedPartition implements Runnable {
     }
   }
 
-  /** It is not followed over this session any more. */
+  /**
+ * Stops serving the partition in this session.
+ */
   void end() {
     removed = true;
     positioned = false;
     follow(null);
   }
 
-  /** A view was published; on the thread of the replica's actor. */
+  /**
+ * Called on the thread of the replica's actor when it publishes a view.
+ */
   @Override
   public void run() {
     session.mark(this);

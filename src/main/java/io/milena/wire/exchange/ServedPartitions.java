@@ -6,7 +6,9 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** What a node follows over one session, by the handles that it has chosen for them. */
+/**
+ * The partitions of one session, indexed by the handles that the follower chose.
+ */
 final class ServedPartitions {
 
   private final ArrayList<@Nullable ServedPartition> byHandle = new ArrayList<>();
@@ -18,24 +20,24 @@ final class ServedPartitions {
   ServedPartition get(int handle) throws MalformedFrameException {
     ServedPartition partition = handle < byHandle.size() ? byHandle.get(handle) : null;
     if (partition == null) {
-      throw new MalformedFrameException("nothing was added with the handle " + handle);
+      throw new MalformedFrameException("unknown handle " + handle);
     }
     return partition;
   }
 
   void add(ServedPartition added) throws MalformedFrameException {
     int handle = added.handle;
-    // Handles are dense, or a frame of a few bytes could ask for much memory.
+    // Handles must be dense, or a tiny frame could force a large allocation.
     if (handle > byHandle.size()) {
       throw new MalformedFrameException(
-          "it adds the handle " + handle + " after " + byHandle.size());
+          "handle " + handle + " was added, but the next free handle is " + byHandle.size());
     }
     if (handle == byHandle.size()) {
       byHandle.add(added);
     } else if (byHandle.get(handle) == null) {
       byHandle.set(handle, added);
     } else {
-      throw new MalformedFrameException("it adds the handle " + handle + " a second time");
+      throw new MalformedFrameException("handle " + handle + " was added a second time");
     }
   }
 

@@ -6,8 +6,7 @@ import io.milena.replication.ReplicaView;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps one replica in the link to whom it follows. The listener of its views: runs on the thread
- * of the replica's actor, and once on that of the metadata images.
+ * Listens to a replica's views and keeps it in the link to its current leader. It runs on the thread of the replica's actor, and once on the thread that publishes metadata images.
  */
 final class Watch implements Runnable {
   private final FollowerLinks links;

@@ -1,10 +1,7 @@
 /**
- * The replication exchange between nodes: followers pull what their leaders have, one session for
- * each pair of nodes, over private requests on the Kafka listener.
+ * The fetch protocol between replicas. Followers pull records from their leaders with inter-node requests on the Kafka listener, in one session per pair of nodes.
  *
- * <p>{@link io.milena.wire.exchange.LeaderExchange} answers; {@link
- * io.milena.wire.exchange.FollowerLinks} asks. Both sides learn of changes by listeners on views,
- * and say only what has changed; the frames are in {@link io.milena.wire.exchange.ExchangeFormat}.
+ * <p>{@link io.milena.wire.exchange.LeaderExchange} is the server, and {@link io.milena.wire.exchange.FollowerLinks} is the client. Both learn of changes through listeners on replica views, and send only what has changed. {@link io.milena.wire.exchange.ExchangeFormat} defines the wire format.
  */
 @NullMarked
 package io.milena.wire.exchange;
