@@ -85,7 +85,7 @@ class FewFilesIT {
         assertThat(later.listTopics().names().get()).hasSize(21);
       }
       assertThat(node.output())
-          .contains("Raise the limit of open files (ulimit -n, LimitNOFILE), which is 640")
+          .contains("Increase the open file limit (ulimit -n, LimitNOFILE), which is 640")
           .doesNotContain("ERROR");
     }
   }

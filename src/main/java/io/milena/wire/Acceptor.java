@@ -16,12 +16,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A listening socket that assigns each new connection to the network loop with the fewest connections. It runs on the thread of one loop.
+ * A listening socket that assigns each new connection to the network loop with the fewest
+ * connections. It runs on the thread of one loop.
  */
 final class Acceptor implements Runnable {
-  /**
- * The maximum number of connections accepted before the loop does other work.
- */
+  /** The maximum number of connections accepted before the loop does other work. */
   private static final int ACCEPTS_MAX = 64;
 
   /** How long to leave new connections in the backlog after accepting failed. */
@@ -35,9 +34,7 @@ final class Acceptor implements Runnable {
   private final NetworkLoop loop;
   private final SelectionKey key;
 
-  /**
- * Whether accepting is failing and that has been logged.
- */
+  /** Whether accepting is failing and that has been logged. */
   private boolean isFailing;
 
   private Acceptor(
@@ -97,8 +94,9 @@ final class Acceptor implements Runnable {
   }
 
   /**
- * Starts or pauses accepting. While paused, connections wait in the backlog. May be called from any thread.
- */
+   * Starts or pauses accepting. While paused, connections wait in the backlog. May be called from
+   * any thread.
+   */
   void accepting(boolean accepts) {
     loop.execute(() -> {
       if (key.isValid()) {

@@ -45,46 +45,48 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One client connection, which reads requests and writes the responses in request order. It is confined to one event loop: every method except the constructor runs on that loop's thread.
+ * One client connection, which reads requests and writes the responses in request order. It is
+ * confined to one event loop: every method except the constructor runs on that loop's thread.
  *
- * <p>The socket is not read while a complete frame is waiting for earlier requests or the peer is not reading its responses. This bounds the buffered data; see {@link FrameReader}.
+ * <p>The socket is not read while a complete frame is waiting for earlier requests or the peer is
+ * not reading its responses. This bounds the buffered data; see {@link FrameReader}.
  *
- * <p>As in Kafka, requests are processed one at a time, with two exceptions. A Produce request may start while only Produce requests are in flight, because producers rely on pipelining. A one-way inter-node request may start while any request is in flight.
+ * <p>As in Kafka, requests are processed one at a time, with two exceptions. A Produce request may
+ * start while only Produce requests are in flight, because producers rely on pipelining. A one-way
+ * inter-node request may start while any request is in flight.
  */
 final class Connection {
-  /**
- * The maximum number of in-flight Produce requests per connection. Further ones are not read.
- */
+  /** The maximum number of in-flight Produce requests per connection. Further ones are not read. */
   static final int IN_FLIGHT_MAX = 128;
 
-  /**
- * The read size while the node's request memory is exhausted.
- */
+  /** The read size while the node's request memory is exhausted. */
   static final int EXHAUSTED_READ_BYTES = 16 * 1024;
 
   /**
- * A waiting request smaller than this is copied, so that it does not retain the shared read buffer.
- */
+   * A waiting request smaller than this is copied, so that it does not retain the shared read
+   * buffer.
+   */
   private static final int COPY_BYTES_MAX = 16 * 1024;
 
   /**
- * The number of consecutive writable events without progress after which a file region is considered truncated.
- */
+   * The number of consecutive writable events without progress after which a file region is
+   * considered truncated.
+   */
   private static final int STALLED_WRITES_MAX = 16;
 
-  /**
- * The authentication timeout, which equals Kafka's default request timeout.
- */
+  /** The authentication timeout, which equals Kafka's default request timeout. */
   private static final long LOGIN_MS_MAX = 30_000;
 
   /**
- * The TLS handshake timeout. A handshake takes milliseconds, or seconds if thousands arrive at once.
- */
+   * The TLS handshake timeout. A handshake takes milliseconds, or seconds if thousands arrive at
+   * once.
+   */
   static final long HANDSHAKE_MS_MAX = 30_000;
 
   /**
- * The delay before closing after a failed TLS handshake. Closing with unread data resets the connection, which could discard the alert before the client reads it.
- */
+   * The delay before closing after a failed TLS handshake. Closing with unread data resets the
+   * connection, which could discard the alert before the client reads it.
+   */
   private static final long REFUSED_MS = 100;
 
   /** How long a shared connection waits for a blocked send before it is closed. */
@@ -98,36 +100,29 @@ final class Connection {
   final ListenAddress listener;
 
   /**
- * The principal from SASL or the client certificate, or the one on whose behalf a node forwards requests.
- */
+   * The principal from SASL or the client certificate, or the one on whose behalf a node forwards
+   * requests.
+   */
   KafkaPrincipal principal = KafkaPrincipal.ANONYMOUS;
 
   /**
- * The client's address. It is the peer's, unless a node is forwarding another client's requests.
- */
+   * The client's address. It is the peer's, unless a node is forwarding another client's requests.
+   */
   InetSocketAddress client;
 
-  /**
- * Decides the principal's permissions.
- */
+  /** Decides the principal's permissions. */
   Authorizer authorizer;
 
   /** Whether the peer is a node of this cluster. */
   private boolean isNode;
 
-  /**
- * The SASL session, or null if the listener does not use SASL.
- */
+  /** The SASL session, or null if the listener does not use SASL. */
   final @Nullable LoginSession login;
 
-  /**
- * Closes the connection if it does not authenticate in time. Null once it has.
- */
+  /** Closes the connection if it does not authenticate in time. Null once it has. */
   private @Nullable TimerTask loginTimeout;
 
-  /**
- * The pool for frames that are incomplete or waiting to be processed.
- */
+  /** The pool for frames that are incomplete or waiting to be processed. */
   private BufferPool pool;
 
   private final Transport transport;
@@ -142,24 +137,16 @@ final class Connection {
    */
   private @Nullable CompletableFuture<Long> sending;
 
-  /**
- * State that a handler has attached for later requests.
- */
+  /** State that a handler has attached for later requests. */
   ConnectionContext.@Nullable Attachment attachment;
 
-  /**
- * Enforces the client quotas.
- */
+  /** Enforces the client quotas. */
   final Throttle throttle;
 
-  /**
- * Whether the TLS handshake is in progress.
- */
+  /** Whether the TLS handshake is in progress. */
   private boolean handshaking;
 
-  /**
- * Whether the first request is still to come. Used only on listeners without SASL.
- */
+  /** Whether the first request is still to come. Used only on listeners without SASL. */
   private boolean isStranger = true;
 
   private boolean awaitingMemory;
@@ -202,9 +189,7 @@ final class Connection {
     this.throttle = new Throttle(this, loop);
   }
 
-  /**
- * Starts the TLS handshake, which may also authenticate the peer.
- */
+  /** Starts the TLS handshake, which may also authenticate the peer. */
   void handshake(TlsTransport tls) {
     handshaking = true;
     Optional.ofNullable(loop.guard.nodes()).ifPresent(tls::expectNodes);
@@ -310,9 +295,7 @@ final class Connection {
     updateInterest();
   }
 
-  /**
- * Handles the end of the stream, and logs a warning if it falls within a frame.
- */
+  /** Handles the end of the stream, and logs a warning if it falls within a frame. */
   private void onEnd() {
     if (frames.isEmpty() || frames.isWhole()) {
       close();
@@ -321,9 +304,7 @@ final class Connection {
     }
   }
 
-  /**
- * Starts the received requests that may be started, and retains the rest.
- */
+  /** Starts the received requests that may be started, and retains the rest. */
   private void serve() {
     try {
       while (frames.hasNext() && mayStartNext()) {
@@ -343,8 +324,9 @@ final class Connection {
   }
 
   /**
- * Returns whether the next frame may be started. A frame that is too short for an API key is started so that it is rejected.
- */
+   * Returns whether the next frame may be started. A frame that is too short for an API key is
+   * started so that it is rejected.
+   */
   private boolean mayStartNext() {
     if (login != null && !login.isDone() && !inFlight.isEmpty()) {
       return false;
@@ -374,8 +356,9 @@ final class Connection {
   }
 
   /**
- * Returns whether a request is part of SASL authentication. These are served during startup for other nodes; clients send other requests first, and so wait.
- */
+   * Returns whether a request is part of SASL authentication. These are served during startup for
+   * other nodes; clients send other requests first, and so wait.
+   */
   private boolean isLogin(short apiId) {
     return login != null
         && (apiId == ApiKeys.SASL_HANDSHAKE.id || apiId == ApiKeys.SASL_AUTHENTICATE.id);
@@ -478,7 +461,8 @@ final class Connection {
       if (loop.guard.nodes() != null
           && !(transport instanceof TlsTransport tls && tls.isWithNode())) {
         throw new MalformedFrameException(
-            "the peer claims to be a node of this cluster, but presented no certificate from the cluster's CA. Was it started without --secure?");
+            "the peer claims to be a node of this cluster, but presented no certificate from the"
+                + " cluster's CA. Was it started without --secure?");
       }
       servesNode(NodeProof.read(version, frame, loop.guard.secret()));
       return;
@@ -493,10 +477,15 @@ final class Connection {
               + switch (api.askedBy()) {
                 case NODE -> " is only for nodes that have authenticated with the cluster secret";
                 case CLIENT ->
-                    " requires the Describe permission on the cluster, which " + principal + " lacks";
+                    " requires the Describe permission on the cluster, which "
+                        + principal
+                        + " lacks";
                 case NEWCOMER ->
-                    " is for joining nodes and requires the ClusterAction permission, which " + principal + " lacks";
-                case USER, ANYBODY -> throw new IllegalStateException("This API is open to every caller");
+                    " is for joining nodes and requires the ClusterAction permission, which "
+                        + principal
+                        + " lacks";
+                case USER, ANYBODY ->
+                    throw new IllegalStateException("This API is open to every caller");
               });
     }
     if (version < api.minVersion() || version > api.maxVersion()) {
@@ -552,8 +541,9 @@ final class Connection {
   }
 
   /**
- * Responds to an unsupported version. A one-way request is dropped, because its sender finds out from its other requests.
- */
+   * Responds to an unsupported version. A one-way request is dropped, because its sender finds out
+   * from its other requests.
+   */
   private void refuseVersion(PrivateApi api, short version, int correlationId) {
     if (!api.isOneWay()) {
       PrivateRequest refused = new PrivateRequest(this, api, version, ~correlationId);
@@ -596,14 +586,13 @@ final class Connection {
     ApiMessage answer = handler.answerToUnsupportedVersion();
     if (answer == null) {
       throw new MalformedFrameException(
-          "only versions %d to %d are supported".formatted(handler.minVersion(), handler.maxVersion()));
+          "only versions %d to %d are supported"
+              .formatted(handler.minVersion(), handler.maxVersion()));
     }
     loop.batch.add(header.correlationId(), (short) 0, answer, (short) 0);
   }
 
-  /**
- * Called on the loop's thread when a request has completed.
- */
+  /** Called on the loop's thread when a request has completed. */
   void answerReady() {
     if (!dirty && !closed) {
       dirty = true;
@@ -611,9 +600,7 @@ final class Connection {
     }
   }
 
-  /**
- * Sends the completed responses, and starts the requests that were waiting for them.
- */
+  /** Sends the completed responses, and starts the requests that were waiting for them. */
   void pump() {
     dirty = false;
     if (closed) {
@@ -682,8 +669,9 @@ final class Connection {
   }
 
   /**
- * Handles the result of an authentication step, which has succeeded, failed or is still in progress.
- */
+   * Handles the result of an authentication step, which has succeeded, failed or is still in
+   * progress.
+   */
   private void answered(LoginSession login) {
     String failure = login.failure();
     KafkaPrincipal user = login.principal();
@@ -758,8 +746,9 @@ final class Connection {
   }
 
   /**
- * Returns the error response for a failed request. If there is none, logs the failure and returns null.
- */
+   * Returns the error response for a failed request. If there is none, logs the failure and returns
+   * null.
+   */
   private @Nullable ApiMessage errorResponse(Request request, Throwable failure) {
     Throwable cause =
         failure instanceof CompletionException && failure.getCause() != null
@@ -784,9 +773,7 @@ final class Connection {
     return null;
   }
 
-  /**
- * Stops reading until request memory is available.
- */
+  /** Stops reading until request memory is available. */
   private void awaitMemory() {
     if (!awaitingMemory) {
       awaitingMemory = true;
@@ -821,10 +808,10 @@ final class Connection {
   }
 
   /**
- * Continues after a write.
- *
- * @param wasWritable whether the selector had reported the socket as writable
- */
+   * Continues after a write.
+   *
+   * @param wasWritable whether the selector had reported the socket as writable
+   */
   private void onWritten(long written, boolean wasWritable) {
     loop.metrics.bytesOut.add(written);
     if (written > 0 || output.isEmpty()) {
@@ -936,26 +923,20 @@ final class Connection {
     }
   }
 
-  /**
- * Stops starting requests, and closes the connection once the in-flight ones have completed.
- */
+  /** Stops starting requests, and closes the connection once the in-flight ones have completed. */
   void drain() {
     draining = true;
     frames.drop();
     updateInterest();
   }
 
-  /**
- * Closes the connection because the peer sent invalid data.
- */
+  /** Closes the connection because the peer sent invalid data. */
   private void refuse(String reason) {
     loop.metrics.malformed.increment();
     closeWithWarning("it sent " + reason);
   }
 
-  /**
- * Flushes the completed responses, logs one warning and closes the connection.
- */
+  /** Flushes the completed responses, logs one warning and closes the connection. */
   void closeWithWarning(String reason) {
     try {
       flush();
@@ -971,9 +952,7 @@ final class Connection {
         peer.getHostString(), "Closing connection from %s: %s".formatted(peer, reason));
   }
 
-  /**
- * Logs that the connection is being closed because of an internal error.
- */
+  /** Logs that the connection is being closed because of an internal error. */
   private void failed(Object what, @Nullable Throwable cause) {
     loop.peerLog.failed(
         peer.getHostString(), "Closing connection from %s: %s failed".formatted(peer, what), cause);

@@ -4,12 +4,16 @@ import java.net.InetAddress;
 import java.util.Map;
 
 /**
- * The connection limits of the Kafka listeners. They can change at run time, which does not affect open connections.
+ * The connection limits of the Kafka listeners. They can change at run time, which does not affect
+ * open connections.
  *
  * @param max {@code max.connections}: at this limit, new connections wait in the backlog
- * @param perIp {@code max.connections.per.ip}: further connections from the address are closed immediately
- * @param perIpOverrides {@code max.connections.per.ip.overrides}: the limits for individual addresses
- * @param perSecond {@code max.connection.creation.rate}: connections above this rate wait in the backlog
+ * @param perIp {@code max.connections.per.ip}: further connections from the address are closed
+ *     immediately
+ * @param perIpOverrides {@code max.connections.per.ip.overrides}: the limits for individual
+ *     addresses
+ * @param perSecond {@code max.connection.creation.rate}: connections above this rate wait in the
+ *     backlog
  */
 public record ConnectionLimits(
     int max, int perIp, Map<InetAddress, Integer> perIpOverrides, int perSecond) {

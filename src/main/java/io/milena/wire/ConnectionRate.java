@@ -3,7 +3,8 @@ package io.milena.wire;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A token bucket that limits the connection creation rate. It allows a burst of one second's worth of connections. This class is not thread-safe.
+ * A token bucket that limits the connection creation rate. It allows a burst of one second's worth
+ * of connections. This class is not thread-safe.
  */
 final class ConnectionRate {
 
@@ -12,11 +13,12 @@ final class ConnectionRate {
   private long filledNanos;
 
   /**
- * Counts a connection.
- *
- * @param perSecond the current limit, 1 or more
- * @return the milliseconds that the next connection must wait, or 0 if the rate is within the limit
- */
+   * Counts a connection.
+   *
+   * @param perSecond the current limit, 1 or more
+   * @return the milliseconds that the next connection must wait, or 0 if the rate is within the
+   *     limit
+   */
   long count(int perSecond, long nowNanos) {
     double filled = (double) (nowNanos - filledNanos) / TimeUnit.SECONDS.toNanos(1) * perSecond;
     tokens = (used ? Math.min(perSecond, tokens + filled) : perSecond) - 1;

@@ -20,9 +20,7 @@ import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.RequestHeader;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Decodes request frames and finds their handlers. This class is immutable.
- */
+/** Decodes request frames and finds their handlers. This class is immutable. */
 final class Dispatcher {
   /** Largest API id that the codec knows. */
   static final int API_ID_MAX =
@@ -36,10 +34,11 @@ final class Dispatcher {
       new PrivateApi[PrivateApi.KEY_MAX - PrivateApi.KEY_MIN + 1];
 
   /**
- * Creates a dispatcher.
- *
- * @throws IllegalArgumentException if two handlers serve the same API, a handler declares versions that the codec does not support, or an inter-node API's key is out of range
- */
+   * Creates a dispatcher.
+   *
+   * @throws IllegalArgumentException if two handlers serve the same API, a handler declares
+   *     versions that the codec does not support, or an inter-node API's key is out of range
+   */
   Dispatcher(
       Collection<? extends ApiHandler> served, Collection<? extends PrivateApi> servedPrivately) {
     handlers = new ApiHandler[API_ID_MAX + 1];
@@ -75,9 +74,7 @@ final class Dispatcher {
     }
   }
 
-  /**
- * Parses the request header at the buffer's position, and advances the position past it.
- */
+  /** Parses the request header at the buffer's position, and advances the position past it. */
   static RequestHeader header(ByteBuffer frame) throws MalformedFrameException {
     int from = frame.position();
     if (frame.remaining() < Short.BYTES) {
@@ -92,7 +89,8 @@ final class Dispatcher {
     } catch (RuntimeException e) {
       ApiKeys api = ApiKeys.forId(apiKey);
       if (frame.limit() - from < 2 * Short.BYTES) {
-        throw new MalformedFrameException("%s: the frame ends before the API version".formatted(api.name));
+        throw new MalformedFrameException(
+            "%s: the frame ends before the API version".formatted(api.name));
       }
       short version = frame.getShort(from + Short.BYTES);
       if (!api.isVersionSupported(version)) {
@@ -105,39 +103,32 @@ final class Dispatcher {
     }
   }
 
-  /**
- * Returns the handler of a Kafka API, or null if there is none.
- */
+  /** Returns the handler of a Kafka API, or null if there is none. */
   @Nullable ApiHandler handler(ApiKeys api) {
     return handlers[api.id];
   }
 
-  /**
- * Returns the handler of an inter-node API, or null if there is none.
- */
+  /** Returns the handler of an inter-node API, or null if there is none. */
   @Nullable PrivateApi privateApi(short key) {
     return privateApis[key - PrivateApi.KEY_MIN];
   }
 
-  /**
- * Returns whether the inter-node API with this key is one-way.
- */
+  /** Returns whether the inter-node API with this key is one-way. */
   boolean isOneWay(short key) {
     PrivateApi api = privateApi(key);
     return api != null && api.isOneWay();
   }
 
-  /**
- * Returns whether requests with this API key are handled while the node is starting.
- */
+  /** Returns whether requests with this API key are handled while the node is starting. */
   boolean isServedAtStart(short key) {
     PrivateApi api = PrivateApi.isPrivate(key) ? privateApi(key) : null;
     return key == PrivateApi.NODE_PROOF || (api != null && api.isServedAtStart());
   }
 
   /**
- * Decodes a request body. As in Kafka, trailing bytes are ignored, because librdkafka 2.1 and later sends three extra bytes when it requests all topics.
- */
+   * Decodes a request body. As in Kafka, trailing bytes are ignored, because librdkafka 2.1 and
+   * later sends three extra bytes when it requests all topics.
+   */
   static ApiMessage body(RequestHeader header, ByteBuffer frame) throws MalformedFrameException {
     ApiMessage body = header.apiKey().messageType.newRequest();
     try {
@@ -148,9 +139,7 @@ final class Dispatcher {
     return body;
   }
 
-  /**
- * Returns the API's error response for a failure, or null if there is none for this request.
- */
+  /** Returns the API's error response for a failure, or null if there is none for this request. */
   static @Nullable ApiMessage errorResponse(
       RequestHeader header, ApiMessage request, Throwable error) {
     // Unknown tagged fields are unused, and the codec reads duplicates but cannot write them.
@@ -169,8 +158,8 @@ final class Dispatcher {
   }
 
   /**
- * Returns a response with only a top-level error, or null if the API has only per-item errors.
- */
+   * Returns a response with only a top-level error, or null if the API has only per-item errors.
+   */
   private static @Nullable ApiMessage errorOfWhole(RequestHeader header, Throwable error) {
     short version = header.apiVersion();
     ApiMessageType api = header.apiKey().messageType;
@@ -190,9 +179,7 @@ final class Dispatcher {
     return response;
   }
 
-  /**
- * Returns a readable description of a decoding failure, preferring the codec's own message.
- */
+  /** Returns a readable description of a decoding failure, preferring the codec's own message. */
   private static String reason(RuntimeException e) {
     Throwable cause = e.getCause() == null ? e : e.getCause();
     return switch (cause) {

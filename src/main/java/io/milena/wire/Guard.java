@@ -11,15 +11,14 @@ import org.jspecify.annotations.Nullable;
  *
  * @param authorizer decides the permissions of clients
  * @param secret authenticates the other nodes of the cluster
- * @param nodes the TLS context with which nodes must also present a certificate, or null unless the cluster is secured
+ * @param nodes the TLS context with which nodes must also present a certificate, or null unless the
+ *     cluster is secured
  * @param quotas the client quotas
  */
 public record Guard(
     Authorizer authorizer, ClusterSecret secret, @Nullable TlsContext nodes, QuotaManager quotas) {
 
-  /**
- * Creates an instance for a cluster whose nodes authenticate with the cluster secret alone.
- */
+  /** Creates an instance for a cluster whose nodes authenticate with the cluster secret alone. */
   public Guard(Authorizer authorizer, ClusterSecret secret, QuotaManager quotas) {
     this(authorizer, secret, null, quotas);
   }

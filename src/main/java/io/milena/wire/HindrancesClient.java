@@ -39,17 +39,16 @@ public final class HindrancesClient {
   private static final int TIMEOUT_MS = 2_000;
 
   /**
- * The combined responses of the nodes.
- *
- * @param transactions the transactions that block read_committed consumers, longest first
- * @param silent the IDs of the nodes that did not respond within {@value #TIMEOUT_MS} ms, for example because they are stuck
- */
+   * The combined responses of the nodes.
+   *
+   * @param transactions the transactions that block read_committed consumers, longest first
+   * @param silent the IDs of the nodes that did not respond within {@value #TIMEOUT_MS} ms, for
+   *     example because they are stuck
+   */
   public record Told(
       List<Hindrance> hindrances, List<LongTransaction> transactions, Set<Integer> silent) {}
 
-  /**
- * Decodes a response.
- */
+  /** Decodes a response. */
   private interface Decoder<A> {
     A decode(ByteBuffer body) throws IOException;
   }
@@ -57,11 +56,11 @@ public final class HindrancesClient {
   private HindrancesClient() {}
 
   /**
- * Queries all given nodes in parallel, and waits for their responses.
- *
- * @param client sends the requests
- * @param nodes a Kafka listener address for each node ID, which may be unresolved
- */
+   * Queries all given nodes in parallel, and waits for their responses.
+   *
+   * @param client sends the requests
+   * @param nodes a Kafka listener address for each node ID, which may be unresolved
+   */
   public static Told ask(PrivateClient client, Map<Integer, InetSocketAddress> nodes) {
     CompletableFuture<Collection<ProducerReport>> reports =
         CompletableFuture.supplyAsync(
@@ -76,9 +75,7 @@ public final class HindrancesClient {
         silent);
   }
 
-  /**
- * Runs {@link #ask} asynchronously for all unfenced nodes.
- */
+  /** Runs {@link #ask} asynchronously for all unfenced nodes. */
   public static CompletableFuture<Told> askAll(PrivateClient client, MetadataImage image) {
     Map<Integer, InetSocketAddress> serving = new HashMap<>();
     for (NodeImage each : image.nodes().values()) {
@@ -93,9 +90,7 @@ public final class HindrancesClient {
         task -> Thread.ofVirtual().name("milena-hindrances").start(task));
   }
 
-  /**
- * Returns the transactional producer reports of the nodes that respond.
- */
+  /** Returns the transactional producer reports of the nodes that respond. */
   public static Collection<ProducerReport> producers(
       PrivateClient client, Map<Integer, InetSocketAddress> nodes) {
     return ask(
@@ -107,9 +102,7 @@ public final class HindrancesClient {
         .values();
   }
 
-  /**
- * Returns the unresolved client addresses of nodes, by node ID.
- */
+  /** Returns the unresolved client addresses of nodes, by node ID. */
   public static Map<Integer, InetSocketAddress> addresses(Collection<Node> nodes) {
     return nodes.stream()
         .collect(
@@ -118,8 +111,8 @@ public final class HindrancesClient {
   }
 
   /**
- * Returns the clients with the highest quota utilization on each node that responds, by node ID.
- */
+   * Returns the clients with the highest quota utilization on each node that responds, by node ID.
+   */
   public static Map<Integer, List<QuotaUse>> quotas(
       PrivateClient client, Map<Integer, InetSocketAddress> nodes) {
     return ask(client, nodes, PrivateApi.QUOTA_USES, QuotaUsesApi.VERSION, QuotaUse::decode);
@@ -137,8 +130,8 @@ public final class HindrancesClient {
   }
 
   /**
- * Sends a request to all nodes in parallel, and returns the responses that arrive, by node ID.
- */
+   * Sends a request to all nodes in parallel, and returns the responses that arrive, by node ID.
+   */
   private static <A> Map<Integer, A> ask(
       PrivateClient client,
       Map<Integer, InetSocketAddress> nodes,

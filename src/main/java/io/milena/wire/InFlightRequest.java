@@ -9,7 +9,9 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request that has been started and whose response has not been sent. To need only one allocation per request, it has three roles: the handler's connection context, the callback of the handler's stage, and the task that passes the result from another thread to the loop.
+ * A request that has been started and whose response has not been sent. To need only one allocation
+ * per request, it has three roles: the handler's connection context, the callback of the handler's
+ * stage, and the task that passes the result from another thread to the loop.
  *
  * @param <R> the response type
  */
@@ -23,9 +25,7 @@ abstract sealed class InFlightRequest<R>
   @Nullable R response;
   @Nullable Throwable failure;
 
-  /**
- * Whether the result is available. Accessed only on the loop's thread.
- */
+  /** Whether the result is available. Accessed only on the loop's thread. */
   boolean complete;
 
   volatile @Nullable String closeReason;
@@ -37,18 +37,14 @@ abstract sealed class InFlightRequest<R>
   }
 
   /**
- * Returns whether this is a Produce request, several of which may be in flight on a connection.
- */
+   * Returns whether this is a Produce request, several of which may be in flight on a connection.
+   */
   abstract boolean isProduce();
 
-  /**
- * Releases the request's buffer, if it holds one.
- */
+  /** Releases the request's buffer, if it holds one. */
   abstract void releaseBytes();
 
-  /**
- * Takes the result of the handler's stage, now or when it completes.
- */
+  /** Takes the result of the handler's stage, now or when it completes. */
   final void await(CompletableFuture<? extends R> future) {
     if (future.state() == Future.State.SUCCESS) {
       response = future.resultNow();
@@ -58,9 +54,7 @@ abstract sealed class InFlightRequest<R>
     }
   }
 
-  /**
- * Records that the handler threw an exception instead of returning a stage.
- */
+  /** Records that the handler threw an exception instead of returning a stage. */
   final void fail(RuntimeException thrown) {
     failure = thrown;
     complete = true;
@@ -87,9 +81,7 @@ abstract sealed class InFlightRequest<R>
     }
   }
 
-  /**
- * Runs the tasks that were registered with {@link #onClose}.
- */
+  /** Runs the tasks that were registered with {@link #onClose}. */
   final void connectionClosed() {
     ArrayList<Runnable> tasks = closeTasks;
     closeTasks = null;

@@ -28,9 +28,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The Kafka listeners of a node and the event loops that serve their connections. This class is thread-safe.
+ * The Kafka listeners of a node and the event loops that serve their connections. This class is
+ * thread-safe.
  *
- * <p>{@link #bind} reserves the ports, so that they are known before the node is ready. {@link #start} begins serving requests.
+ * <p>{@link #bind} reserves the ports, so that they are known before the node is ready. {@link
+ * #start} begins serving requests.
  */
 public final class KafkaServer {
   private static final Logger log = LoggerFactory.getLogger(KafkaServer.class);
@@ -67,8 +69,9 @@ public final class KafkaServer {
   }
 
   /**
- * Creates the TLS handshake pool, with one thread per core that terminates when idle. The queue is implicitly bounded, because each connection has at most one task.
- */
+   * Creates the TLS handshake pool, with one thread per core that terminates when idle. The queue
+   * is implicitly bounded, because each connection has at most one task.
+   */
   private static ThreadPoolExecutor handshakeThreads() {
     int count = Runtime.getRuntime().availableProcessors();
     ThreadPoolExecutor threads =
@@ -84,14 +87,14 @@ public final class KafkaServer {
   }
 
   /**
- * Binds the ports. Clients that connect wait until {@link #start}.
- *
- * @param handlers the Kafka API handlers, at most one per API
- * @param privateApis the inter-node API handlers, at most one per key
- * @param guard authorizes and throttles requests
- * @param peerSecurity secures connections to other nodes
- * @throws IOException if an address cannot be bound; the message names it and the remedy
- */
+   * Binds the ports. Clients that connect wait until {@link #start}.
+   *
+   * @param handlers the Kafka API handlers, at most one per API
+   * @param privateApis the inter-node API handlers, at most one per key
+   * @param guard authorizes and throttles requests
+   * @param peerSecurity secures connections to other nodes
+   * @throws IOException if an address cannot be bound; the message names it and the remedy
+   */
   public static KafkaServer bind(
       List<ListenAddress> addresses,
       Collection<? extends ApiHandler> handlers,
@@ -134,8 +137,9 @@ public final class KafkaServer {
   }
 
   /**
- * Starts accepting connections and serving the inter-node requests that are needed during startup. All other requests wait for {@link #start}.
- */
+   * Starts accepting connections and serving the inter-node requests that are needed during
+   * startup. All other requests wait for {@link #start}.
+   */
   public synchronized void accept() {
     if (!started) {
       started = true;
@@ -144,51 +148,42 @@ public final class KafkaServer {
     }
   }
 
-  /**
- * Starts serving all requests.
- */
+  /** Starts serving all requests. */
   public void start() {
     accept();
     loops.forEach(NetworkLoop::serve);
   }
 
-  /**
- * Returns the bound ports by listener name, in the order of the addresses.
- */
+  /** Returns the bound ports by listener name, in the order of the addresses. */
   public Map<String, Integer> ports() {
     Map<String, Integer> ports = new LinkedHashMap<>();
     acceptors.forEach(acceptor -> ports.put(acceptor.listenerName(), acceptor.port()));
     return ports;
   }
 
-  /**
- * Returns the event loops, for components that run their work on them.
- */
+  /** Returns the event loops, for components that run their work on them. */
   public List<NetworkLoop> loops() {
     return List.copyOf(loops);
   }
 
-  /**
- * Returns a snapshot of the listeners' metrics.
- */
+  /** Returns a snapshot of the listeners' metrics. */
   public WireMetrics.Snapshot metrics() {
     long nowMs = TimeUnit.NANOSECONDS.toMillis(clock.monotonicNanos());
     return metrics.snapshot(pool.usedBytes(), quotas.mostUsed(nowMs));
   }
 
-  /**
- * Adds a throttled client of another port to the {@link #metrics}.
- */
+  /** Adds a throttled client of another port to the {@link #metrics}. */
   public void countThrottle(QuotaType type, int waitMs) {
     metrics.countThrottle(type, waitMs);
   }
 
   /**
- * Stops accepting connections, completes the in-flight requests, and closes each connection once it has none.
- *
- * @param timeoutMs the time after which the remaining connections are closed anyway
- * @return a future that completes when everything is closed
- */
+   * Stops accepting connections, completes the in-flight requests, and closes each connection once
+   * it has none.
+   *
+   * @param timeoutMs the time after which the remaining connections are closed anyway
+   * @return a future that completes when everything is closed
+   */
   public CompletableFuture<@Nullable Void> stop(long timeoutMs) {
     synchronized (this) {
       if (!stopped) {
@@ -203,16 +198,12 @@ public final class KafkaServer {
         loops.stream().map(NetworkLoop::ended).toArray(CompletableFuture<?>[]::new));
   }
 
-  /**
- * Returns the number of unreleased buffers, which is 0 once the server has stopped.
- */
+  /** Returns the number of unreleased buffers, which is 0 once the server has stopped. */
   int outstandingBuffers() {
     return pool.outstanding();
   }
 
-  /**
- * Replaces the limits for new connections.
- */
+  /** Replaces the limits for new connections. */
   public void limit(ConnectionLimits newest) {
     synchronized (this) {
       limits = newest;
@@ -225,15 +216,17 @@ public final class KafkaServer {
   }
 
   /**
- * Counts an accepted connection, and returns the milliseconds to wait before accepting the next one.
- */
+   * Counts an accepted connection, and returns the milliseconds to wait before accepting the next
+   * one.
+   */
   synchronized long waitAfterConnectionMs() {
     return rate.count(limits.perSecond(), clock.monotonicNanos());
   }
 
   /**
- * Called when an acceptor has paused because {@code max.connections} or the file descriptor budget for connections is reached.
- */
+   * Called when an acceptor has paused because {@code max.connections} or the file descriptor
+   * budget for connections is reached.
+   */
   void backlogged() {
     boolean room;
     boolean wasShortOfFiles;
@@ -246,7 +239,9 @@ public final class KafkaServer {
     if (isShortOfFiles) {
       if (!wasShortOfFiles) {
         log.warn(
-            "{} connections are open, and new ones must wait because there are no file descriptors for more. Increase the open file limit (ulimit -n, LimitNOFILE), which is {}, and restart the node",
+            "{} connections are open, and new ones must wait because there are no file descriptors"
+                + " for more. Increase the open file limit (ulimit -n, LimitNOFILE), which is {},"
+                + " and restart the node",
             files.connectionsMax(),
             files.limit());
       }
@@ -267,9 +262,7 @@ public final class KafkaServer {
     acceptors.forEach(acceptor -> acceptor.accepting(true));
   }
 
-  /**
- * Assigns a new connection to a loop, or closes it. Called on an acceptor's thread.
- */
+  /** Assigns a new connection to a loop, or closes it. Called on an acceptor's thread. */
   void accepted(SocketChannel channel, ListenAddress listener) throws IOException {
     InetSocketAddress peer;
     try {
@@ -281,7 +274,7 @@ public final class KafkaServer {
       }
       peer = (InetSocketAddress) channel.getRemoteAddress();
     } catch (IOException e) {
-      // The client is gone already; the listener is not at fault.
+      // The client has already disconnected, which is not a listener failure.
       channel.close();
       return;
     }
@@ -343,8 +336,9 @@ public final class KafkaServer {
   }
 
   /**
- * Returns the loop with the fewest connections, breaking ties round-robin, or null if all loops have terminated.
- */
+   * Returns the loop with the fewest connections, breaking ties round-robin, or null if all loops
+   * have terminated.
+   */
   private @Nullable NetworkLoop loopForNext(long id) {
     int first = (int) (id % loops.size());
     NetworkLoop best = null;

@@ -16,9 +16,7 @@ public record ListenAddress(String listenerName, String host, int port, Listener
     }
   }
 
-  /**
- * Creates the address of a listener without encryption or authentication.
- */
+  /** Creates the address of a listener without encryption or authentication. */
   public ListenAddress(String listenerName, String host, int port) {
     this(listenerName, host, port, ListenerSecurity.NONE);
   }

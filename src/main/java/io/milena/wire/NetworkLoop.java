@@ -34,51 +34,49 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * An event loop: one thread with one selector that reads, serves and writes its connections, and runs submitted tasks and timers. A task submitted from the loop's own thread needs no wakeup. It runs after the ready connections have been read and before the next select. The responses that have completed by then are sent with one write per connection.
+ * An event loop: one thread with one selector that reads, serves and writes its connections, and
+ * runs submitted tasks and timers. A task submitted from the loop's own thread needs no wakeup. It
+ * runs after the ready connections have been read and before the next select. The responses that
+ * have completed by then are sent with one write per connection.
  *
- * <p>A step of the loop must not access files. It passes such work to {@link DiskTasks#run}, and the loop runs it after the step. If that work blocks, another thread continues the loop (see {@link LoopThreads}), so all pending work is stored in fields and never in local variables.
+ * <p>A step of the loop must not access files. It passes such work to {@link DiskTasks#run}, and
+ * the loop runs it after the step. If that work blocks, another thread continues the loop (see
+ * {@link LoopThreads}), so all pending work is stored in fields and never in local variables.
  *
- * <p>The task queue has no explicit bound. Each task belongs to a connection, an in-flight request or its timer, and each of those queues only a few. The queue length is therefore proportional to {@link Connection#IN_FLIGHT_MAX} times {@code max.connections} at most.
+ * <p>The task queue has no explicit bound. Each task belongs to a connection, an in-flight request
+ * or its timer, and each of those queues only a few. The queue length is therefore proportional to
+ * {@link Connection#IN_FLIGHT_MAX} times {@code max.connections} at most.
  */
 public final class NetworkLoop implements Executor {
-  /**
- * The size of the read buffer that all connections of the loop share.
- */
+  /** The size of the read buffer that all connections of the loop share. */
   static final int READ_BUFFER_BYTES = 256 * 1024;
 
-  /**
- * The maximum number of tasks that run before the sockets are polled again.
- */
+  /** The maximum number of tasks that run before the sockets are polled again. */
   private static final int TASKS_MAX = 4096;
 
-  /**
- * The maximum interval between idle checks. There are at least four checks per idle timeout.
- */
+  /** The maximum interval between idle checks. There are at least four checks per idle timeout. */
   private static final long IDLE_CHECK_MS_MAX = 10_000;
 
   /**
- * The lower bound of the limit on connections that have not yet authenticated or sent a request.
- */
+   * The lower bound of the limit on connections that have not yet authenticated or sent a request.
+   */
   static final int STRANGERS_MIN = 256;
 
-  /**
- * Twice the heap that a connection can use during a TLS handshake or authentication.
- */
+  /** Twice the heap that a connection can use during a TLS handshake or authentication. */
   private static final int HEAP_BYTES_PER_STRANGER = 64 * 1024;
 
   /**
- * The grace period during which a new connection is not closed, even if that limit is exceeded.
- */
+   * The grace period during which a new connection is not closed, even if that limit is exceeded.
+   */
   static final long STRANGER_MS = 1_000;
 
   /**
- * How long clients may wait for a node that is starting, which equals Kafka's default request timeout.
- */
+   * How long clients may wait for a node that is starting, which equals Kafka's default request
+   * timeout.
+   */
   private static final long UNSERVED_MS_MAX = 30_000;
 
-  /**
- * The memory budget for the requests of unauthenticated clients.
- */
+  /** The memory budget for the requests of unauthenticated clients. */
   private static final long BEFORE_LOGIN_BYTES_MAX = 16L * 1024 * 1024;
 
   private static final Logger log = LoggerFactory.getLogger(NetworkLoop.class);
@@ -92,14 +90,10 @@ public final class NetworkLoop implements Executor {
   final WireMetrics metrics;
   final ResponseBatch batch;
 
-  /**
- * Runs the computations of TLS handshakes.
- */
+  /** Runs the computations of TLS handshakes. */
   final Executor handshakes;
 
-  /**
- * Secures connections to other nodes.
- */
+  /** Secures connections to other nodes. */
   final PeerSecurity peerSecurity;
 
   final DiskTasks diskTasks;
@@ -118,9 +112,7 @@ public final class NetworkLoop implements Executor {
   private final Timers timers = new Timers();
   private final Set<Connection> connections = new HashSet<>();
 
-  /**
- * The connections that have not yet authenticated or sent a request, oldest first.
- */
+  /** The connections that have not yet authenticated or sent a request, oldest first. */
   private final LinkedHashSet<Connection> strangers = new LinkedHashSet<>();
 
   private final int strangersMax;
@@ -137,8 +129,9 @@ public final class NetworkLoop implements Executor {
   private boolean stopping;
 
   /**
- * Whether the thread is blocked in the selector or about to be. The thread that clears it must wake the selector.
- */
+   * Whether the thread is blocked in the selector or about to be. The thread that clears it must
+   * wake the selector.
+   */
   private final AtomicBoolean asleep = new AtomicBoolean();
 
   private volatile int connectionCount;
@@ -177,9 +170,7 @@ public final class NetworkLoop implements Executor {
     this.threads = new LoopThreads(name, this::run, this, diskTasks);
   }
 
-  /**
- * Returns the loop that runs on the current thread, or null.
- */
+  /** Returns the loop that runs on the current thread, or null. */
   public static @Nullable NetworkLoop currentLoop() {
     return LoopThreads.currentLoop() instanceof NetworkLoop current ? current : null;
   }
@@ -190,8 +181,9 @@ public final class NetworkLoop implements Executor {
   }
 
   /**
- * Runs a task on the loop's thread. Tasks from the same thread run in order. May be called from any thread. Tasks are dropped after the loop has terminated.
- */
+   * Runs a task on the loop's thread. Tasks from the same thread run in order. May be called from
+   * any thread. Tasks are dropped after the loop has terminated.
+   */
   @Override
   public void execute(Runnable task) {
     if (isCurrent()) {
@@ -205,10 +197,11 @@ public final class NetworkLoop implements Executor {
   }
 
   /**
- * Runs a task on the loop's thread after a delay. May be called from any thread, but the timer may be cancelled only on the loop's thread.
- *
- * @param delayMs the delay in milliseconds, 0 or more
- */
+   * Runs a task on the loop's thread after a delay. May be called from any thread, but the timer
+   * may be cancelled only on the loop's thread.
+   *
+   * @param delayMs the delay in milliseconds, 0 or more
+   */
   public TimerTask schedule(long delayMs, Runnable task) {
     if (isCurrent()) {
       return timers.schedule(deadline(delayMs), task);
@@ -234,9 +227,7 @@ public final class NetworkLoop implements Executor {
     return threads.round();
   }
 
-  /**
- * Returns the number of connections that this loop serves. May be called from any thread.
- */
+  /** Returns the number of connections that this loop serves. May be called from any thread. */
   public int connectionCount() {
     return connectionCount;
   }
@@ -245,30 +236,22 @@ public final class NetworkLoop implements Executor {
     return clock.monotonicNanos() + TimeUnit.MILLISECONDS.toNanos(delayMs);
   }
 
-  /**
- * Returns the monotonic time at the start of this round.
- */
+  /** Returns the monotonic time at the start of this round. */
   long nowNanos() {
     return nowNanos;
   }
 
-  /**
- * Returns the current monotonic time.
- */
+  /** Returns the current monotonic time. */
   long nanos() {
     return clock.monotonicNanos();
   }
 
-  /**
- * Returns {@link #nowNanos()} in milliseconds.
- */
+  /** Returns {@link #nowNanos()} in milliseconds. */
   long nowMs() {
     return TimeUnit.NANOSECONDS.toMillis(nowNanos);
   }
 
-  /**
- * Returns the time from an earlier value of {@link #nowNanos()} to the current time.
- */
+  /** Returns the time from an earlier value of {@link #nowNanos()} to the current time. */
   long nanosSince(long instant) {
     return clock.monotonicNanos() - instant;
   }
@@ -298,15 +281,14 @@ public final class NetworkLoop implements Executor {
   }
 
   /**
- * Returns the selector with which acceptors and connections to other nodes register. The loop runs a key's attachment when the key is ready. May be called from any thread.
- */
+   * Returns the selector with which acceptors and connections to other nodes register. The loop
+   * runs a key's attachment when the key is ready. May be called from any thread.
+   */
   Selector selector() {
     return selector;
   }
 
-  /**
- * Starts serving a connection. Must be called on the loop's thread.
- */
+  /** Starts serving a connection. Must be called on the loop's thread. */
   void adopt(SocketChannel channel, long id, InetSocketAddress peer, ListenAddress listener)
       throws IOException {
     SelectionKey key = channel.register(selector, SelectionKey.OP_READ);
@@ -336,8 +318,9 @@ public final class NetworkLoop implements Executor {
   }
 
   /**
- * Returns this loop's limit on connections that have not yet authenticated or sent a request. They may use at most half of the connection limit, so that they cannot lock out other clients.
- */
+   * Returns this loop's limit on connections that have not yet authenticated or sent a request.
+   * They may use at most half of the connection limit, so that they cannot lock out other clients.
+   */
   private static int strangersMax(WireConfig config) {
     int all = Math.min(config.connections().max(), FileBudget.ofProcess().connectionsMax());
     int held = (int) (Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_STRANGER);
@@ -345,8 +328,9 @@ public final class NetworkLoop implements Executor {
   }
 
   /**
- * Closes the oldest connections above that limit. Those within the grace period are spared, so that a burst of clients is served.
- */
+   * Closes the oldest connections above that limit. Those within the grace period are spared, so
+   * that a burst of clients is served.
+   */
   private void closeStrangers() {
     long since = clock.monotonicNanos() - TimeUnit.MILLISECONDS.toNanos(STRANGER_MS);
     while (strangers.size() > strangersMax && strangers.getFirst().isOpenSince(since)) {
@@ -363,8 +347,9 @@ public final class NetworkLoop implements Executor {
   }
 
   /**
- * Exempts a connection from that limit after it has authenticated or, without SASL, sent its first request.
- */
+   * Exempts a connection from that limit after it has authenticated or, without SASL, sent its
+   * first request.
+   */
   void isKnown(Connection connection) {
     strangers.remove(connection);
   }
@@ -384,9 +369,7 @@ public final class NetworkLoop implements Executor {
     peers.remove(peer);
   }
 
-  /**
- * Returns whether the loop is shutting down and opens no new connections to other nodes.
- */
+  /** Returns whether the loop is shutting down and opens no new connections to other nodes. */
   boolean isDraining() {
     return draining;
   }
@@ -400,8 +383,9 @@ public final class NetworkLoop implements Executor {
   }
 
   /**
- * Closes connections that have waited too long for startup. Their clients may have disconnected, which goes unnoticed while a socket is not read.
- */
+   * Closes connections that have waited too long for startup. Their clients may have disconnected,
+   * which goes unnoticed while a socket is not read.
+   */
   private void closeUnserved() {
     if (!serving) {
       closeIdleFor(UNSERVED_MS_MAX);
@@ -410,16 +394,12 @@ public final class NetworkLoop implements Executor {
     }
   }
 
-  /**
- * Returns whether startup is complete. Until then, connections defer most requests.
- */
+  /** Returns whether startup is complete. Until then, connections defer most requests. */
   boolean isServing() {
     return serving;
   }
 
-  /**
- * Starts serving all requests, including the deferred ones.
- */
+  /** Starts serving all requests, including the deferred ones. */
   void serve() {
     execute(() -> {
       serving = true;
@@ -427,16 +407,15 @@ public final class NetworkLoop implements Executor {
     });
   }
 
-  /**
- * Returns a future that completes when the thread has terminated and released its memory.
- */
+  /** Returns a future that completes when the thread has terminated and released its memory. */
   CompletableFuture<@Nullable Void> ended() {
     return ended;
   }
 
   /**
- * Completes the in-flight requests, closes the connections and terminates, at the latest after the timeout.
- */
+   * Completes the in-flight requests, closes the connections and terminates, at the latest after
+   * the timeout.
+   */
   void drainAndStop(long timeoutMs) {
     execute(() -> {
       draining = true;
@@ -450,9 +429,7 @@ public final class NetworkLoop implements Executor {
     List.copyOf(peers).forEach(peer -> runGuarded(() -> peer.close("this node is shutting down")));
   }
 
-  /**
- * Runs a task, and logs anything that it throws instead of terminating the loop.
- */
+  /** Runs a task, and logs anything that it throws instead of terminating the loop. */
   void runGuarded(Runnable task) {
     try {
       task.run();

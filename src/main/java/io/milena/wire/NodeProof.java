@@ -15,7 +15,9 @@ import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The one-way inter-node request that authenticates a connection as coming from a node. The node acts either for itself or on behalf of one of its clients, whose permissions then apply. The identity applies to all following requests. Version 0 has this format:
+ * The one-way inter-node request that authenticates a connection as coming from a node. The node
+ * acts either for itself or on behalf of one of its clients, whose permissions then apply. The
+ * identity applies to all following requests. Version 0 has this format:
  *
  * <pre>
  * proof             32 bytes, see {@link ClusterSecret#proof}
@@ -30,15 +32,11 @@ record NodeProof(@Nullable Client client) {
 
   static final short VERSION = 0;
 
-  /**
- * A client whose requests a node forwards.
- */
+  /** A client whose requests a node forwards. */
   @SuppressWarnings("ArrayRecordComponent") // passed on, never compared
   record Client(KafkaPrincipal principal, InetAddress address, byte[] serialized) {}
 
-  /**
- * Encodes this request as a size-prefixed frame.
- */
+  /** Encodes this request as a size-prefixed frame. */
   ByteBuffer frame(ClusterSecret secret) {
     byte[] name =
         client == null
@@ -69,15 +67,16 @@ record NodeProof(@Nullable Client client) {
   }
 
   /**
- * Decodes and verifies a request body.
- *
- * @throws MalformedFrameException if it is malformed or the proof does not match the secret
- */
+   * Decodes and verifies a request body.
+   *
+   * @throws MalformedFrameException if it is malformed or the proof does not match the secret
+   */
   static NodeProof read(short version, ByteBuffer body, ClusterSecret secret)
       throws MalformedFrameException {
     if (version != VERSION || !secret.isProvedBy(body)) {
       throw new MalformedFrameException(
-          "the peer claims to be a node of this cluster, but does not know the cluster's secret. Is it a node of another cluster with outdated addresses?");
+          "the peer claims to be a node of this cluster, but does not know the cluster's secret. Is"
+              + " it a node of another cluster with outdated addresses?");
     }
     try {
       byte[] name = new byte[body.getShort()];

@@ -24,39 +24,39 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * An outgoing connection to another node for inter-node requests (see {@link io.milena.wire.handler.PrivateApi}). Responses arrive in request order. It is confined to one event loop, and every method runs on that loop's thread. It cannot be reopened; to retry, create a new one.
+ * An outgoing connection to another node for inter-node requests (see {@link
+ * io.milena.wire.handler.PrivateApi}). Responses arrive in request order. It is confined to one
+ * event loop, and every method runs on that loop's thread. It cannot be reopened; to retry, create
+ * a new one.
  *
- * <p>Responses are passed to the listener without copying; see {@link FrameReader}. Requests that the socket does not accept are queued without a bound, so the sender must check {@link #hasUnsent} first.
+ * <p>Responses are passed to the listener without copying; see {@link FrameReader}. Requests that
+ * the socket does not accept are queued without a bound, so the sender must check {@link
+ * #hasUnsent} first.
  */
 public final class PeerConnection implements Runnable {
 
-  /**
- * Receives the connection's events. All methods are called on the loop's thread.
- */
+  /** Receives the connection's events. All methods are called on the loop's thread. */
   public interface Listener {
-    /**
- * Called when requests can be sent.
- */
+    /** Called when requests can be sent. */
     void connected();
 
     /**
- * Called for each response.
- *
- * @param body the response body, from position to limit
- * @param memory the buffer that holds the body, which must be retained if it is needed after this call
- */
+     * Called for each response.
+     *
+     * @param body the response body, from position to limit
+     * @param memory the buffer that holds the body, which must be retained if it is needed after
+     *     this call
+     */
     void answered(int correlationId, ByteBuffer body, ReceivedBytes memory);
 
-    /**
- * Called when all queued requests have been written; see {@link PeerConnection#hasUnsent}.
- */
+    /** Called when all queued requests have been written; see {@link PeerConnection#hasUnsent}. */
     void drained();
 
     /**
- * Called when the connection has closed or could not be opened. No other call follows.
- *
- * @param reason a clause for the log
- */
+     * Called when the connection has closed or could not be opened. No other call follows.
+     *
+     * @param reason a clause for the log
+     */
     void closed(String reason);
   }
 
@@ -98,12 +98,12 @@ public final class PeerConnection implements Runnable {
   }
 
   /**
- * Starts connecting.
- *
- * @param address the resolved address of the other node's Kafka listener, including its host name
- * @param answerMaxBytes the maximum response size, including the header
- * @throws IOException if the attempt cannot be started, in which case the listener is not called
- */
+   * Starts connecting.
+   *
+   * @param address the resolved address of the other node's Kafka listener, including its host name
+   * @param answerMaxBytes the maximum response size, including the header
+   * @throws IOException if the attempt cannot be started, in which case the listener is not called
+   */
   public static PeerConnection connect(
       NetworkLoop loop, InetSocketAddress address, int answerMaxBytes, Listener listener)
       throws IOException {
@@ -135,25 +135,24 @@ public final class PeerConnection implements Runnable {
     }
   }
 
-  /**
- * Returns whether requests are queued because the socket has not accepted them.
- */
+  /** Returns whether requests are queued because the socket has not accepted them. */
   public boolean hasUnsent() {
     return !output.isEmpty();
   }
 
   /**
- * Returns the monotonic time of the last read from the peer or, before that, of the connection's creation.
- */
+   * Returns the monotonic time of the last read from the peer or, before that, of the connection's
+   * creation.
+   */
   public long lastHeardNanos() {
     return lastHeardNanos;
   }
 
   /**
- * Sends a request, or does nothing if the connection is not open.
- *
- * @param body the request body, which is copied
- */
+   * Sends a request, or does nothing if the connection is not open.
+   *
+   * @param body the request body, which is copied
+   */
   public void send(short apiKey, short version, int correlationId, ByteBuffer body) {
     if (closed || !connected) {
       return;
@@ -275,9 +274,7 @@ public final class PeerConnection implements Runnable {
     take();
   }
 
-  /**
- * Passes the complete responses to the listener.
- */
+  /** Passes the complete responses to the listener. */
   private void take() throws IOException {
     try {
       while (frames.hasNext()) {
@@ -300,9 +297,7 @@ public final class PeerConnection implements Runnable {
     frames.keep();
   }
 
-  /**
- * Closes the connection and passes the reason to the listener. This method is idempotent.
- */
+  /** Closes the connection and passes the reason to the listener. This method is idempotent. */
   public void close(String reason) {
     if (closed) {
       return;

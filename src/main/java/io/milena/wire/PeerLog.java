@@ -12,21 +12,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs warnings about peers, with a rate limit per address. The first {@link #BURST_MAX} warnings in an interval are logged individually. The rest are summarized at the end of the interval by their count and the last message. Further intervals then get only a summary line, until one has no warnings. Every failed connection is thus normally logged, but a client in a reconnect loop cannot fill the disk. This class is thread-safe.
+ * Logs warnings about peers, with a rate limit per address. The first {@link #BURST_MAX} warnings
+ * in an interval are logged individually. The rest are summarized at the end of the interval by
+ * their count and the last message. Further intervals then get only a summary line, until one has
+ * no warnings. Every failed connection is thus normally logged, but a client in a reconnect loop
+ * cannot fill the disk. This class is thread-safe.
  */
 public final class PeerLog {
   public static final long INTERVAL_MS = 10_000;
 
-  /**
- * The number of warnings about one address that are logged individually in an interval.
- */
+  /** The number of warnings about one address that are logged individually in an interval. */
   static final int BURST_MAX = 20;
 
   private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(INTERVAL_MS);
 
   /**
- * The maximum number of tracked addresses. The oldest is evicted first, together with its count.
- */
+   * The maximum number of tracked addresses. The oldest is evicted first, together with its count.
+   */
   static final int ADDRESSES_MAX = 1024;
 
   private static final Logger log = LoggerFactory.getLogger("io.milena.wire");
@@ -34,9 +36,7 @@ public final class PeerLog {
   private final Clock clock;
   private final Consumer<Runnable> afterInterval;
 
-  /**
- * The code locations whose stack trace has been logged. The size of the code bounds this set.
- */
+  /** The code locations whose stack trace has been logged. The size of the code bounds this set. */
   private final Set<String> traced = ConcurrentHashMap.newKeySet();
 
   private final Map<String, Interval> intervals =
@@ -48,18 +48,17 @@ public final class PeerLog {
       };
 
   /**
- * Creates a log.
- *
- * @param afterInterval runs a task once after {@link #INTERVAL_MS}. If it fails to, a later warning starts a new interval.
- */
+   * Creates a log.
+   *
+   * @param afterInterval runs a task once after {@link #INTERVAL_MS}. If it fails to, a later
+   *     warning starts a new interval.
+   */
   public PeerLog(Clock clock, Consumer<Runnable> afterInterval) {
     this.clock = clock;
     this.afterInterval = afterInterval;
   }
 
-  /**
- * Logs a warning, or only counts it if the address has exceeded its rate limit.
- */
+  /** Logs a warning, or only counts it if the address has exceeded its rate limit. */
   public void warn(String address, String message) {
     boolean isLogged;
     boolean isFirstCounted;
@@ -82,8 +81,9 @@ public final class PeerLog {
   }
 
   /**
- * Logs an internal error. The stack trace is logged only once per code location, because a client that triggers the error could repeat it at will.
- */
+   * Logs an internal error. The stack trace is logged only once per code location, because a client
+   * that triggers the error could repeat it at will.
+   */
   void failed(String address, String message, @Nullable Throwable cause) {
     if (cause != null && traced.add(place(cause))) {
       log.error("{}", message, cause);
@@ -113,9 +113,7 @@ public final class PeerLog {
     return fresh;
   }
 
-  /**
- * Logs the number of suppressed warnings about an address, and the last of them.
- */
+  /** Logs the number of suppressed warnings about an address, and the last of them. */
   private void tellCounted(String address) {
     int counted;
     String last;

@@ -11,23 +11,22 @@ import org.jspecify.annotations.Nullable;
 /**
  * The transport security of this node's connections to the Kafka listeners of other nodes.
  *
- * @param tls encrypts the connections and presents this node's certificate, if it has one; null for plaintext
+ * @param tls encrypts the connections and presents this node's certificate, if it has one; null for
+ *     plaintext
  */
 public record PeerSecurity(@Nullable TlsContext tls) {
 
-  /**
- * Plaintext connections.
- */
+  /** Plaintext connections. */
   public static final PeerSecurity NONE = new PeerSecurity(null);
 
   /**
- * Performs the TLS handshake, if any, on a newly connected socket. Blocks.
- *
- * @param node the requested address, whose host name the server's certificate must match
- * @param timeoutMs the timeout for each read from the other node
- * @return the socket to use from now on; closing it closes the underlying socket
- * @throws IOException if either side rejects the other
- */
+   * Performs the TLS handshake, if any, on a newly connected socket. Blocks.
+   *
+   * @param node the requested address, whose host name the server's certificate must match
+   * @param timeoutMs the timeout for each read from the other node
+   * @return the socket to use from now on; closing it closes the underlying socket
+   * @throws IOException if either side rejects the other
+   */
   public Socket secure(Socket connected, InetSocketAddress node, int timeoutMs) throws IOException {
     if (tls == null) {
       return connected;

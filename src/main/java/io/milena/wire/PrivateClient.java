@@ -16,17 +16,14 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A blocking client that sends one inter-node request over a dedicated connection. It is meant for infrequent requests, such as those of a node that is joining a cluster.
+ * A blocking client that sends one inter-node request over a dedicated connection. It is meant for
+ * infrequent requests, such as those of a node that is joining a cluster.
  */
 public final class PrivateClient {
-  /**
- * The maximum response size.
- */
+  /** The maximum response size. */
   public static final int ANSWER_BYTES_MAX = 16 * 1024 * 1024;
 
-  /**
- * A plaintext client without credentials, for a CLI command or a joining node.
- */
+  /** A plaintext client without credentials, for a CLI command or a joining node. */
   public static final PrivateClient STRANGER = ofStranger(PeerSecurity.NONE, null);
 
   private final PeerSecurity security;
@@ -41,26 +38,24 @@ public final class PrivateClient {
   }
 
   /**
- * Creates a client for a joining node or a CLI command.
- *
- * @param login the SASL authenticator, or null if the listener does not require authentication
- */
+   * Creates a client for a joining node or a CLI command.
+   *
+   * @param login the SASL authenticator, or null if the listener does not require authentication
+   */
   public static PrivateClient ofStranger(PeerSecurity security, @Nullable PeerLogin login) {
     return new PrivateClient(security, null, login);
   }
 
-  /**
- * Creates a client for a node of the cluster that has this secret.
- */
+  /** Creates a client for a node of the cluster that has this secret. */
   public static PrivateClient ofNode(PeerSecurity security, ClusterSecret secret) {
     return new PrivateClient(security, secret, null);
   }
 
   /**
- * Connects to a node's Kafka listener and authenticates as this client.
- *
- * @return the connection, which the caller must close
- */
+   * Connects to a node's Kafka listener and authenticates as this client.
+   *
+   * @return the connection, which the caller must close
+   */
   public Socket connect(InetSocketAddress node, int timeoutMs) throws IOException {
     Socket connected = new Socket();
     try {
@@ -74,11 +69,11 @@ public final class PrivateClient {
   }
 
   /**
- * Performs the TLS handshake and authentication on a newly connected socket.
- *
- * @param node the requested address, whose host name the server's certificate must match
- * @return the socket to use from now on; closing it closes the underlying socket
- */
+   * Performs the TLS handshake and authentication on a newly connected socket.
+   *
+   * @param node the requested address, whose host name the server's certificate must match
+   * @return the socket to use from now on; closing it closes the underlying socket
+   */
   public Socket introduce(Socket connected, InetSocketAddress node, int timeoutMs)
       throws IOException {
     Socket socket = security.secure(connected, node, timeoutMs);
@@ -94,11 +89,13 @@ public final class PrivateClient {
   }
 
   /**
- * Returns the frame that identifies the client on whose behalf the following requests are sent. That client's permissions then apply.
- *
- * @param client the client, or null for this node itself, which is each connection's initial identity
- * @return the bytes to send, which are empty unless this is the client of a node
- */
+   * Returns the frame that identifies the client on whose behalf the following requests are sent.
+   * That client's permissions then apply.
+   *
+   * @param client the client, or null for this node itself, which is each connection's initial
+   *     identity
+   * @return the bytes to send, which are empty unless this is the client of a node
+   */
   public byte[] speakingFor(@Nullable Caller client) {
     return secret == null
         ? new byte[0]
@@ -119,7 +116,10 @@ public final class PrivateClient {
       socket.getOutputStream().write(next);
       int sizeBytes = in.readInt();
       if (sizeBytes < Integer.BYTES || sizeBytes > PeerLogin.ANSWER_BYTES_MAX) {
-        throw new IOException("during authentication, it sent a response with the invalid size of " + sizeBytes + " bytes");
+        throw new IOException(
+            "during authentication, it sent a response with the invalid size of "
+                + sizeBytes
+                + " bytes");
       }
       byte[] answer = new byte[sizeBytes];
       in.readFully(answer);
@@ -128,15 +128,17 @@ public final class PrivateClient {
   }
 
   /**
- * Connects, sends one request, waits for the response and disconnects.
- *
- * @param node the address of one of the node's Kafka listeners
- * @param key the API key; see {@link PrivateApi}
- * @param body the request body, whose position is not changed
- * @param timeoutMs the positive timeout for the entire call
- * @return the response body
- * @throws IOException if the node is unreachable, closes the connection because it does not support the API or cannot parse the body, sends an invalid response, or times out. The message names the node and the cause.
- */
+   * Connects, sends one request, waits for the response and disconnects.
+   *
+   * @param node the address of one of the node's Kafka listeners
+   * @param key the API key; see {@link PrivateApi}
+   * @param body the request body, whose position is not changed
+   * @param timeoutMs the positive timeout for the entire call
+   * @return the response body
+   * @throws IOException if the node is unreachable, closes the connection because it does not
+   *     support the API or cannot parse the body, sends an invalid response, or times out. The
+   *     message names the node and the cause.
+   */
   public ByteBuffer ask(
       InetSocketAddress node, short key, short version, ByteBuffer body, int timeoutMs)
       throws IOException {
@@ -148,8 +150,7 @@ public final class PrivateClient {
       throw new IOException(node + " did not respond within " + timeoutMs + " ms", e);
     } catch (EOFException e) {
       throw new IOException(
-          node
-              + " closed the connection without responding: is it a Milena node of this release?",
+          node + " closed the connection without responding: is it a Milena node of this release?",
           e);
     } catch (IOException e) {
       throw new IOException(node + " cannot be queried: " + e.getMessage(), e);
@@ -157,8 +158,9 @@ public final class PrivateClient {
   }
 
   /**
- * Sends one request on a connection from {@link #connect}. After a failure, the connection is unusable.
- */
+   * Sends one request on a connection from {@link #connect}. After a failure, the connection is
+   * unusable.
+   */
   public static ByteBuffer ask(
       Socket socket, short key, short version, ByteBuffer body, int timeoutMs) throws IOException {
     socket.getOutputStream().write(frame(key, version, body));
@@ -189,7 +191,8 @@ public final class PrivateClient {
         || sizeBytes > ANSWER_BYTES_MAX
         || (correlationId != 0 && !isRefused)) {
       throw new IOException(
-          "it sent an invalid response with size %d and correlation ID %d".formatted(sizeBytes, correlationId));
+          "it sent an invalid response with size %d and correlation ID %d"
+              .formatted(sizeBytes, correlationId));
     }
     byte[] body = new byte[sizeBytes - Integer.BYTES];
     readFully(socket, in, body, deadlineNanos);
@@ -202,8 +205,9 @@ public final class PrivateClient {
   }
 
   /**
- * Fills an array before a deadline. The socket timeout applies to each read, so a slow peer could otherwise block the caller indefinitely.
- */
+   * Fills an array before a deadline. The socket timeout applies to each read, so a slow peer could
+   * otherwise block the caller indefinitely.
+   */
   private static void readFully(Socket socket, InputStream in, byte[] target, long deadlineNanos)
       throws IOException {
     int count = 0;

@@ -9,13 +9,9 @@ import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 
-/**
- * An in-flight inter-node request. It does not retain the request's bytes after it has started.
- */
+/** An in-flight inter-node request. It does not retain the request's bytes after it has started. */
 final class PrivateRequest extends InFlightRequest<PrivateAnswer> implements Caller {
-  /**
- * The size of the API key, version and correlation ID.
- */
+  /** The size of the API key, version and correlation ID. */
   static final int HEADER_BYTES = 2 + 2 + 4;
 
   final PrivateApi api;

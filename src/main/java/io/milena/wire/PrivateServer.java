@@ -20,22 +20,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves a single inter-node API to {@link PrivateClient} before the node's {@link KafkaServer} is listening. Each connection carries one request without a body. It is closed if the peer sends anything else or nothing.
+ * Serves a single inter-node API to {@link PrivateClient} before the node's {@link KafkaServer} is
+ * listening. Each connection carries one request without a body. It is closed if the peer sends
+ * anything else or nothing.
  */
 public final class PrivateServer implements AutoCloseable {
 
   private static final int REQUEST_TIMEOUT_MS = 1_000;
 
   /**
- * The backoff after a failed accept, which typically means that file descriptors are exhausted.
- */
+   * The backoff after a failed accept, which typically means that file descriptors are exhausted.
+   */
   private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private static final Logger log = LoggerFactory.getLogger(PrivateServer.class);
 
-  /**
- * The maximum number of connections that are served concurrently. Others wait in the backlog.
- */
+  /** The maximum number of connections that are served concurrently. Others wait in the backlog. */
   private static final int ANSWERED_MAX = 64;
 
   private final Semaphore free = new Semaphore(ANSWERED_MAX);
@@ -61,13 +61,13 @@ public final class PrivateServer implements AutoCloseable {
   }
 
   /**
- * Starts listening.
- *
- * @param key the API key; see {@link io.milena.wire.handler.PrivateApi}
- * @param version the only supported version
- * @param answer supplies the body of each response; called concurrently
- * @throws IOException if the address cannot be bound
- */
+   * Starts listening.
+   *
+   * @param key the API key; see {@link io.milena.wire.handler.PrivateApi}
+   * @param version the only supported version
+   * @param answer supplies the body of each response; called concurrently
+   * @throws IOException if the address cannot be bound
+   */
   public static PrivateServer start(
       ListenAddress address, short key, short version, Supplier<byte[]> answer) throws IOException {
     ServerSocket listening = new ServerSocket();
@@ -86,9 +86,7 @@ public final class PrivateServer implements AutoCloseable {
     return server;
   }
 
-  /**
- * Returns the bound address, with the actual port.
- */
+  /** Returns the bound address, with the actual port. */
   public InetSocketAddress address() {
     return (InetSocketAddress) listening.getLocalSocketAddress();
   }
@@ -155,9 +153,7 @@ public final class PrivateServer implements AutoCloseable {
     }
   }
 
-  /**
- * Stops listening. The address is free when this method returns.
- */
+  /** Stops listening. The address is free when this method returns. */
   @Override
   public void close() {
     try {

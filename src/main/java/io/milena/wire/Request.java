@@ -14,33 +14,23 @@ import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.jspecify.annotations.Nullable;
 
-/**
- * An in-flight request of a Kafka API.
- */
+/** An in-flight request of a Kafka API. */
 final class Request extends InFlightRequest<ApiMessage> implements RequestContext {
   final RequestHeader header;
   final ApiMessage body;
 
-  /**
- * The principal when the request started. Re-authentication affects only later requests.
- */
+  /** The principal when the request started. Re-authentication affects only later requests. */
   private final KafkaPrincipal principal;
 
   private final Authorizer authorizer;
 
-  /**
- * The size of the frame, excluding its size field.
- */
+  /** The size of the frame, excluding its size field. */
   final int sizeBytes;
 
-  /**
- * The throttle time caused by the partitions that this request created or deleted.
- */
+  /** The throttle time caused by the partitions that this request created or deleted. */
   int throttleMs;
 
-  /**
- * The start time of the loop round that read the request.
- */
+  /** The start time of the loop round that read the request. */
   final long readNanos;
 
   /** The round of the loop in which it was started. */
@@ -60,10 +50,11 @@ final class Request extends InFlightRequest<ApiMessage> implements RequestContex
   }
 
   /**
- * Calls the handler.
- *
- * @param views the buffer that the decoded body references, which is retained until the request completes, or null if it references none
- */
+   * Calls the handler.
+   *
+   * @param views the buffer that the decoded body references, which is retained until the request
+   *     completes, or null if it references none
+   */
   void start(ApiHandler handler, @Nullable PooledBuffer views) {
     if (views != null) {
       // Retain it first, because the handler's stage may complete and release it on another thread

@@ -16,7 +16,8 @@ import org.apache.kafka.common.protocol.ObjectSerializationCache;
 import org.apache.kafka.common.protocol.Writable;
 
 /**
- * Serializes consecutive responses of one connection, so that they are sent with one gathering write. Each loop owns one batch and its memory, and uses it for one connection at a time.
+ * Serializes consecutive responses of one connection, so that they are sent with one gathering
+ * write. Each loop owns one batch and its memory, and uses it for one connection at a time.
  */
 final class ResponseBatch {
   /** A batch this large is sent before the next response is added. */
@@ -49,9 +50,7 @@ final class ResponseBatch {
     return sizeBytes >= FLUSH_BYTES;
   }
 
-  /**
- * Serializes a Kafka response. If that fails, the batch is unchanged.
- */
+  /** Serializes a Kafka response. If that fails, the batch is unchanged. */
   void add(int correlationId, short headerVersion, ApiMessage body, short version) {
     ObjectSerializationCache cache = new ObjectSerializationCache();
     MessageSizeAccumulator size = new MessageSizeAccumulator();
@@ -70,29 +69,25 @@ final class ResponseBatch {
         });
   }
 
-  /**
- * Serializes an inter-node response. If that fails, the batch is unchanged.
- */
+  /** Serializes an inter-node response. If that fails, the batch is unchanged. */
   void add(int correlationId, PrivateAnswer answer) {
     int memoryBytes = answer.memoryBytes();
     int frameBytes = Math.addExact(4, Math.addExact(memoryBytes, answer.recordsBytes()));
     add(correlationId, frameBytes, memoryBytes, answer::write);
   }
 
-  /**
- * Adds a headerless frame of at most a few kilobytes to an empty batch.
- */
+  /** Adds a headerless frame of at most a few kilobytes to an empty batch. */
   void addBare(byte[] frame) {
     memory.bytes.putInt(frame.length).put(frame);
     sizeBytes += 4L + frame.length;
   }
 
   /**
- * Serializes a response.
- *
- * @param frameBytes the size of the entire frame, excluding its size field
- * @param inMemoryBytes the number of body bytes that are copied into the buffer
- */
+   * Serializes a response.
+   *
+   * @param frameBytes the size of the entire frame, excluding its size field
+   * @param inMemoryBytes the number of body bytes that are copied into the buffer
+   */
   private void add(int correlationId, int frameBytes, int inMemoryBytes, Consumer<Writable> body) {
     int partsBefore = parts.size();
     int positionBefore = memory.bytes.position();
@@ -156,9 +151,7 @@ final class ResponseBatch {
     return written;
   }
 
-  /**
- * Discards the responses that have not been flushed.
- */
+  /** Discards the responses that have not been flushed. */
   void discard() {
     for (OutputPart part : parts) {
       if (part instanceof OutputPart.Bytes(_, PooledBuffer owner, _) && owner != null) {
@@ -177,9 +170,7 @@ final class ResponseBatch {
     parts.add(part);
   }
 
-  /**
- * Adds the bytes written to the loop's buffer since the last part as a new part.
- */
+  /** Adds the bytes written to the loop's buffer since the last part as a new part. */
   void seal() {
     int end = memory.bytes.position();
     if (end > sealed) {

@@ -14,7 +14,8 @@ import org.apache.kafka.common.utils.internals.ByteUtils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes a response body into a buffer without copying its records. They become separate parts of the batch, between the bytes before and after them.
+ * Writes a response body into a buffer without copying its records. They become separate parts of
+ * the batch, between the bytes before and after them.
  */
 final class ResponseWriter implements Writable {
   private static final ByteBuffer NONE = ByteBuffer.allocate(0);
@@ -30,12 +31,13 @@ final class ResponseWriter implements Writable {
   }
 
   /**
- * Writes a body.
- *
- * @param target a buffer with space for the entire body except records and zero-copy fields
- * @param overflow the owner of {@code target} if that is not the loop's buffer. Each part made from it holds one reference.
- * @return the number of bytes that were not copied into {@code target}
- */
+   * Writes a body.
+   *
+   * @param target a buffer with space for the entire body except records and zero-copy fields
+   * @param overflow the owner of {@code target} if that is not the loop's buffer. Each part made
+   *     from it holds one reference.
+   * @return the number of bytes that were not copied into {@code target}
+   */
   long write(ByteBuffer target, @Nullable PooledBuffer overflow, Consumer<Writable> body) {
     this.target = target;
     this.overflow = overflow;

@@ -5,7 +5,9 @@ import io.milena.wire.handler.PrivateApi;
 import java.nio.ByteBuffer;
 
 /**
- * The response to an inter-node request with an unsupported version. It carries the bitwise complement of the correlation ID, and its body is the lowest and highest supported version (int16 each). This lets nodes of incompatible releases report the mismatch.
+ * The response to an inter-node request with an unsupported version. It carries the bitwise
+ * complement of the correlation ID, and its body is the lowest and highest supported version (int16
+ * each). This lets nodes of incompatible releases report the mismatch.
  */
 public record ServedVersions(short lowest, short highest) {
 
@@ -18,19 +20,17 @@ public record ServedVersions(short lowest, short highest) {
         ByteBuffer.allocate(2 * Short.BYTES).putShort(lowest).putShort(highest).array());
   }
 
-  /**
- * Returns whether a response's correlation ID marks it as an unsupported-version response.
- */
+  /** Returns whether a response's correlation ID marks it as an unsupported-version response. */
   public static boolean isRefusal(int askedCorrelationId, int correlationId) {
     return correlationId == ~askedCorrelationId;
   }
 
   /**
- * Describes the mismatch, as a clause about the node that rejected the request.
- *
- * @param body the body of its response
- * @param api the name of the requested API
- */
+   * Describes the mismatch, as a clause about the node that rejected the request.
+   *
+   * @param body the body of its response
+   * @param api the name of the requested API
+   */
   public static String describe(ByteBuffer body, String api, short askedVersion) {
     return body.remaining() < 2 * Short.BYTES
         ? "it does not support version " + askedVersion + " of " + api

@@ -14,44 +14,39 @@ import org.apache.kafka.common.protocol.ObjectSerializationCache;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Enforces client quotas on one connection, as Kafka does (KIP-219). The response that exceeds a quota is sent immediately with the throttle time, and the connection is not read for that time. It is confined to its loop's thread.
+ * Enforces client quotas on one connection, as Kafka does (KIP-219). The response that exceeds a
+ * quota is sent immediately with the throttle time, and the connection is not read for that time.
+ * It is confined to its loop's thread.
  */
 final class Throttle {
 
   /**
- * A connection that would be throttled for longer is closed, because its client would time out.
- */
+   * A connection that would be throttled for longer is closed, because its client would time out.
+   */
   private static final int CONNECTION_WAIT_MS_MAX = 15_000;
 
   /**
- * The delay before such a connection is closed, which gives a node time to authenticate and become exempt.
- */
+   * The delay before such a connection is closed, which gives a node time to authenticate and
+   * become exempt.
+   */
   private static final int REFUSED_MS = 1_000;
 
-  /**
- * The interval at which a throttled connection checks whether its quota is still exceeded.
- */
+  /** The interval at which a throttled connection checks whether its quota is still exceeded. */
   private static final long CHECK_MS = 1_000;
 
   private final Connection connection;
   private final NetworkLoop loop;
   private final QuotaManager quotas;
 
-  /**
- * The quota usage of the client that sent the last request.
- */
+  /** The quota usage of the client that sent the last request. */
   private @Nullable ClientUsage client;
 
-  /**
- * The loop time spent on this connection that has not been charged yet.
- */
+  /** The loop time spent on this connection that has not been charged yet. */
   private long workNanos;
 
   private long untilMs;
 
-  /**
- * The timer while the client is throttled, otherwise null.
- */
+  /** The timer while the client is throttled, otherwise null. */
   private @Nullable TimerTask timer;
 
   /** Whether the connection is closed instead of being served. */
@@ -60,8 +55,9 @@ final class Throttle {
   private boolean isExempt;
 
   /**
- * Creates the throttle of a new connection, whose first request may be delayed by the connection rate quota.
- */
+   * Creates the throttle of a new connection, whose first request may be delayed by the connection
+   * rate quota.
+   */
   Throttle(Connection connection, NetworkLoop loop) {
     this.connection = connection;
     this.loop = loop;
@@ -74,31 +70,28 @@ final class Throttle {
     }
   }
 
-  /**
- * Returns whether a request must wait. Node authentication never does.
- */
+  /** Returns whether a request must wait. Node authentication never does. */
   boolean holds(short apiId) {
     return timer != null && apiId != PrivateApi.NODE_PROOF;
   }
 
   /**
- * Returns whether the socket must not be read. A new connection's first request is read anyway, to recognize nodes.
- */
+   * Returns whether the socket must not be read. A new connection's first request is read anyway,
+   * to recognize nodes.
+   */
   boolean keepsUnread() {
     return timer != null && client != null;
   }
 
-  /**
- * Exempts the connection from quotas, because the peer is a node of the cluster.
- */
+  /** Exempts the connection from quotas, because the peer is a node of the cluster. */
   void exempt() {
     isExempt = true;
     end();
   }
 
   /**
- * Starts timing the loop's work for this connection, and returns the value for {@link #endWork}.
- */
+   * Starts timing the loop's work for this connection, and returns the value for {@link #endWork}.
+   */
   long beginWork() {
     return quotas.isLimited() ? loop.nanos() : 0;
   }
@@ -110,8 +103,9 @@ final class Throttle {
   }
 
   /**
- * Charges a request and its response to the client's quotas, and sets the response's throttle time.
- */
+   * Charges a request and its response to the client's quotas, and sets the response's throttle
+   * time.
+   */
   void count(Request request, @Nullable ApiMessage answer) {
     if (!isLimited()) {
       return;
@@ -158,9 +152,7 @@ final class Throttle {
     return isStrict && waitMs > 0 ? Errors.THROTTLING_QUOTA_EXCEEDED : Errors.NONE;
   }
 
-  /**
- * Ends the throttling and resumes the connection.
- */
+  /** Ends the throttling and resumes the connection. */
   void end() {
     if (timer != null) {
       timer.cancel();

@@ -5,7 +5,9 @@ import java.util.PriorityQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The timers of one event loop, in a binary heap ordered by deadline. To make cancellation cheap, a cancelled timer stays in the heap until its deadline or until half of the heap is cancelled. The size is bounded by the number of waiting requests. It is confined to the loop's thread.
+ * The timers of one event loop, in a binary heap ordered by deadline. To make cancellation cheap, a
+ * cancelled timer stays in the heap until its deadline or until half of the heap is cancelled. The
+ * size is bounded by the number of waiting requests. It is confined to the loop's thread.
  */
 final class Timers {
   private static final int SWEEP_MIN = 64;
@@ -20,8 +22,9 @@ final class Timers {
   }
 
   /**
- * Returns the nanoseconds until the next timer is due: 0 or less if it is due now, or {@link Long#MAX_VALUE} if there are no timers.
- */
+   * Returns the nanoseconds until the next timer is due: 0 or less if it is due now, or {@link
+   * Long#MAX_VALUE} if there are no timers.
+   */
   long nanosToNext(long nowNanos) {
     for (Timer next = heap.peek(); next != null; next = heap.peek()) {
       if (next.task != null) {
@@ -33,9 +36,7 @@ final class Timers {
     return Long.MAX_VALUE;
   }
 
-  /**
- * Removes and returns the next due task, or returns null if none is due.
- */
+  /** Removes and returns the next due task, or returns null if none is due. */
   @Nullable Runnable pollDue(long nowNanos) {
     if (nanosToNext(nowNanos) > 0) {
       return null;

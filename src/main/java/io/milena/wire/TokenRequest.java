@@ -15,8 +15,9 @@ import org.jspecify.annotations.Nullable;
 final class TokenRequest extends InFlightRequest<SaslAuthenticateResponseData> {
 
   /**
- * A placeholder of the token's size, so that its heap copy counts against the memory budget while it waits.
- */
+   * A placeholder of the token's size, so that its heap copy counts against the memory budget while
+   * it waits.
+   */
   private @Nullable PooledBuffer memory;
 
   private TokenRequest(Connection connection, PooledBuffer memory) {
@@ -25,11 +26,11 @@ final class TokenRequest extends InFlightRequest<SaslAuthenticateResponseData> {
   }
 
   /**
- * Starts evaluating a token.
- *
- * @param frame the buffer whose remaining bytes are the token
- * @param pool the pool for unauthenticated clients
- */
+   * Starts evaluating a token.
+   *
+   * @param frame the buffer whose remaining bytes are the token
+   * @param pool the pool for unauthenticated clients
+   */
   static TokenRequest start(
       Connection connection, LoginSession login, ByteBuffer frame, BufferPool pool) {
     byte[] token = new byte[frame.remaining()];
@@ -43,8 +44,9 @@ final class TokenRequest extends InFlightRequest<SaslAuthenticateResponseData> {
   }
 
   /**
- * Adds the server's token to a batch. There is no error response; on failure, the connection is just closed.
- */
+   * Adds the server's token to a batch. There is no error response; on failure, the connection is
+   * just closed.
+   */
   void answer(ResponseBatch batch) {
     if (response != null && response.errorCode() == Errors.NONE.code()) {
       batch.addBare(response.authBytes());

@@ -5,11 +5,16 @@ package io.milena.wire;
  *
  * @param networkThreads {@code milena.network.threads}: the number of event loops, 1 or more
  * @param sendBufferBytes {@code socket.send.buffer.bytes}, or -1 for the operating system's default
- * @param receiveBufferBytes {@code socket.receive.buffer.bytes}, or -1 for the operating system's default
- * @param backlog {@code socket.listen.backlog.size}: the number of connections that the kernel queues before they are accepted
- * @param requestMaxBytes {@code socket.request.max.bytes}: the maximum frame size, excluding the size field
- * @param queuedRequestMaxBytes {@code queued.max.request.bytes}: when the node's buffered and in-flight requests use this much memory, connections are not read
- * @param idleMaxMs {@code connections.max.idle.ms}: the time after which a connection without traffic or in-flight requests is closed, or -1 for never
+ * @param receiveBufferBytes {@code socket.receive.buffer.bytes}, or -1 for the operating system's
+ *     default
+ * @param backlog {@code socket.listen.backlog.size}: the number of connections that the kernel
+ *     queues before they are accepted
+ * @param requestMaxBytes {@code socket.request.max.bytes}: the maximum frame size, excluding the
+ *     size field
+ * @param queuedRequestMaxBytes {@code queued.max.request.bytes}: when the node's buffered and
+ *     in-flight requests use this much memory, connections are not read
+ * @param idleMaxMs {@code connections.max.idle.ms}: the time after which a connection without
+ *     traffic or in-flight requests is closed, or -1 for never
  * @param connections the initial connection limits, which {@link KafkaServer#limit} can change
  */
 public record WireConfig(
@@ -26,16 +31,19 @@ public record WireConfig(
   public static final int SOCKET_BUFFER_BYTES_DEFAULT = 100 * 1024;
 
   /**
- * The default of {@code socket.listen.backlog.size}. With Kafka's default of 50, the kernel drops most of 2,000 simultaneous connection attempts, which are retried after 1, 3 and 7 s. The system limit ({@code net.core.somaxconn}, 4096 on Linux) applies if it is lower.
- */
+   * The default of {@code socket.listen.backlog.size}. With Kafka's default of 50, the kernel drops
+   * most of 2,000 simultaneous connection attempts, which are retried after 1, 3 and 7 s. The
+   * system limit ({@code net.core.somaxconn}, 4096 on Linux) applies if it is lower.
+   */
   public static final int BACKLOG_DEFAULT = 4096;
 
   /** Kafka's default of {@code socket.request.max.bytes}. */
   public static final int REQUEST_MAX_BYTES_DEFAULT = 100 * 1024 * 1024;
 
   /**
- * The default of {@code queued.max.request.bytes}, which is unbounded in Kafka. It is enough for 40 producers with five full batches in flight each.
- */
+   * The default of {@code queued.max.request.bytes}, which is unbounded in Kafka. It is enough for
+   * 40 producers with five full batches in flight each.
+   */
   public static final long QUEUED_REQUEST_MAX_BYTES_DEFAULT = 200L * 1024 * 1024;
 
   /** Kafka's default of {@code connections.max.idle.ms}. */
@@ -52,8 +60,9 @@ public record WireConfig(
   }
 
   /**
- * Returns the default settings, with one event loop per two cores. With more loops, handing work between them costs more than the parallelism gains (see performance.md).
- */
+   * Returns the default settings, with one event loop per two cores. With more loops, handing work
+   * between them costs more than the parallelism gains (see performance.md).
+   */
   public static WireConfig defaults() {
     return new WireConfig(
         Math.max(1, Runtime.getRuntime().availableProcessors() / 2),

@@ -20,8 +20,9 @@ public final class WireMetrics {
   final LongAdder malformed = new LongAdder();
 
   /**
- * The upper bounds of the latency histogram's buckets, in seconds. One more bucket counts higher latencies.
- */
+   * The upper bounds of the latency histogram's buckets, in seconds. One more bucket counts higher
+   * latencies.
+   */
   public static final List<Double> LATENCY_BOUNDS_SECONDS =
       List.of(0.0005, 0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1.0);
 
@@ -58,9 +59,7 @@ public final class WireMetrics {
     requests[api.id].increment();
   }
 
-  /**
- * Records a request's latency, from being read to its response.
- */
+  /** Records a request's latency, from being read to its response. */
   void countAnswer(ApiKeys api, long nanos) {
     int bucket = 0;
     while (bucket < BOUNDS_NANOS.length && nanos > BOUNDS_NANOS[bucket]) {
@@ -70,9 +69,7 @@ public final class WireMetrics {
     latencyNanos[api.id].add(nanos);
   }
 
-  /**
- * Records that a client was throttled.
- */
+  /** Records that a client was throttled. */
   void countThrottle(QuotaType type, int waitMs) {
     Objects.requireNonNull(throttles.get(type)).increment();
     Objects.requireNonNull(throttleMs.get(type)).add(waitMs);
@@ -114,20 +111,22 @@ public final class WireMetrics {
   }
 
   /**
- * The metrics since startup. The values are not read atomically.
- *
- * @param connectionsAccepted the number of accepted connections, open or closed
- * @param connectionsClosed the number of accepted connections that have closed
- * @param connectionsRefused the number of connections rejected because of {@code max.connections.per.ip}
- * @param bytesIn the number of bytes received
- * @param bytesOut the number of bytes sent
- * @param malformed the number of connections closed because they sent invalid data
- * @param bufferBytesUsed the node's current request memory usage
- * @param requests the number of started requests by API, omitting APIs without any
- * @param latencies the latencies of completed requests, from the loop round that read them to the response. They include the time that a Fetch waits for records.
- * @param throttled how often and for how long clients were throttled, by quota type
- * @param quotas the clients with the highest current quota utilization
- */
+   * The metrics since startup. The values are not read atomically.
+   *
+   * @param connectionsAccepted the number of accepted connections, open or closed
+   * @param connectionsClosed the number of accepted connections that have closed
+   * @param connectionsRefused the number of connections rejected because of {@code
+   *     max.connections.per.ip}
+   * @param bytesIn the number of bytes received
+   * @param bytesOut the number of bytes sent
+   * @param malformed the number of connections closed because they sent invalid data
+   * @param bufferBytesUsed the node's current request memory usage
+   * @param requests the number of started requests by API, omitting APIs without any
+   * @param latencies the latencies of completed requests, from the loop round that read them to the
+   *     response. They include the time that a Fetch waits for records.
+   * @param throttled how often and for how long clients were throttled, by quota type
+   * @param quotas the clients with the highest current quota utilization
+   */
   public record Snapshot(
       long connectionsAccepted,
       long connectionsClosed,
@@ -147,17 +146,18 @@ public final class WireMetrics {
   }
 
   /**
- * A latency histogram.
- *
- * @param counts the number of requests in each bucket of {@link #LATENCY_BOUNDS_SECONDS}, and in the overflow bucket
- * @param sumSeconds the sum of all latencies
- */
+   * A latency histogram.
+   *
+   * @param counts the number of requests in each bucket of {@link #LATENCY_BOUNDS_SECONDS}, and in
+   *     the overflow bucket
+   * @param sumSeconds the sum of all latencies
+   */
   public record Latency(List<Long> counts, double sumSeconds) {}
 
   /**
- * The throttling caused by one quota type.
- *
- * @param seconds the total throttle time
- */
+   * The throttling caused by one quota type.
+   *
+   * @param seconds the total throttle time
+   */
   public record Throttled(long count, double seconds) {}
 }

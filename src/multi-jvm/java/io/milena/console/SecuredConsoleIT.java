@@ -80,7 +80,7 @@ class SecuredConsoleIT {
       visitor.open("/topics/orders/records");
       visitor.press("Download JSON");
       assertThat(visitor.downloaded("orders.ndjson")).singleElement().asString().contains("first");
-      visitor.open("/topics/salaries/records", "has no right");
+      visitor.open("/topics/salaries/records", "is not authorized");
     }
   }
 }

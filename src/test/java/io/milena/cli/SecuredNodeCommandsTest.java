@@ -139,7 +139,7 @@ class SecuredNodeCommandsTest {
                 + " username=eve password=secret;");
     assertThat(new Decoding(eve, "orders", warnings::add).apply(record).value())
         .isEqualTo(record.value());
-    assertThat(warnings).hasSize(2).allMatch(each -> each.contains("no right to DESCRIBE"));
+    assertThat(warnings).hasSize(2).allMatch(each -> each.contains("not authorized to DESCRIBE"));
   }
 
   @Test

@@ -142,7 +142,8 @@ class HttpLoginsTest {
       String password = Base64.getEncoder().encodeToString("ana:hunter2".getBytes());
       String answers = send("Bearer " + token).body() + send("Basic " + password).body();
       String logged = lines.list.toString();
-      assertThat(logged).contains("127.0.0.1", "'ana' could not log in", "the password is wrong");
+      assertThat(logged)
+          .contains("127.0.0.1", "'ana' failed to authenticate", "the password is wrong");
       assertThat(logged + answers).doesNotContain(token, password, "hunter2");
     } finally {
       logger.detachAppender(lines);

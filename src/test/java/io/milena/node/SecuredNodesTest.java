@@ -177,8 +177,9 @@ class SecuredNodesTest {
 
   @Test
   void aNodeJoinsByATokenOnceAndInTimeOnly() throws Exception {
-    refuseToJoin(usedToken, "the token has been used, has expired");
-    refuseToJoin(access.joinToken(Duration.ofMillis(1)), "the token has been used, has expired");
+    refuseToJoin(usedToken, "the token has already been used, has expired");
+    refuseToJoin(
+        access.joinToken(Duration.ofMillis(1)), "the token has already been used, has expired");
     refuseToJoin("", "the token (MILENA_TOKEN) is not one");
     String good = access.joinToken(Duration.ofHours(1));
     refuseToJoin(good.replaceFirst("\\.[^.]{4}", ".xxxx"), "does not let this node in");

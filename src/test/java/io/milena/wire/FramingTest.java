@@ -276,7 +276,7 @@ class FramingTest {
               .as("one line a connection, for people")
               .hasSize(i + 1)
               .last(InstanceOfAssertFactories.STRING)
-              .startsWith("Connection of /127.0.0.1:" + client.localPort() + " is closed: it sent ")
+              .startsWith("Closing connection from /127.0.0.1:" + client.localPort() + ": it sent ")
               .doesNotContain("Exception");
         }
         other.send(good);
@@ -304,10 +304,11 @@ class FramingTest {
       assertThat(warnings.messages())
           .hasSize(3)
           .anySatisfy(
-              line -> assertThat(line).contains("it sent 3 of the 4 bytes of a frame's size"))
-          .anySatisfy(line -> assertThat(line).contains("it sent 0 of the " + (good.length - 4)))
+              line -> assertThat(line).contains("it sent only 3 of the 4 bytes of a frame's size"))
           .anySatisfy(
-              line -> assertThat(line).contains("it sent " + (good.length - 5) + " of the "));
+              line -> assertThat(line).contains("it sent only 0 of the " + (good.length - 4)))
+          .anySatisfy(
+              line -> assertThat(line).contains("it sent only " + (good.length - 5) + " of the "));
     }
   }
 

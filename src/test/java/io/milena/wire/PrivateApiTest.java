@@ -100,7 +100,7 @@ class PrivateApiTest {
                   PeerSecurity.NONE, new ClusterSecret("guessed", Uuid.ZERO_UUID)))) {
         assertThatThrownBy(
                 () -> stranger.ask(node, KEY, (short) 1, ByteBuffer.wrap(body), TIMEOUT_MS))
-            .hasMessageContaining("closed the connection instead of answering");
+            .hasMessageContaining("closed the connection without responding");
       }
       assertThat(
               PrivateClient.ofNode(PeerSecurity.NONE, WireServer.GUARD.secret())
@@ -354,10 +354,10 @@ class PrivateApiTest {
       assertThatThrownBy(() ->
               PrivateClient.STRANGER.ask(address(server.port()), KEY, (short) 1, empty(), 200))
           .isInstanceOf(IOException.class)
-          .hasMessageContaining("did not answer within 200 ms");
+          .hasMessageContaining("did not respond within 200 ms");
       assertThatThrownBy(() -> ask(server.port(), (short) 9, new byte[0]))
           .isInstanceOf(IOException.class)
-          .hasMessageContaining("serves API 7 in versions 1 to 2, and was asked in 9");
+          .hasMessageContaining("supports API 7 versions 1 to 2, but the request has version 9");
     }
     int free;
     try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {

@@ -201,7 +201,7 @@ class SaslListenerTest {
     assertThat(warnings.messages())
         .singleElement()
         .asString()
-        .contains("127.0.0.1", "'ana' could not log in by PLAIN", "the password is wrong");
+        .contains("127.0.0.1", "'ana' failed to authenticate with PLAIN", "the password is wrong");
   }
 
   @Test
@@ -214,7 +214,7 @@ class SaslListenerTest {
     assertThat(warnings.messages())
         .singleElement()
         .asString()
-        .contains("Heartbeat", "without having logged in", "security.protocol");
+        .contains("Heartbeat", "before authenticating", "security.protocol");
   }
 
   @Test
@@ -224,7 +224,10 @@ class SaslListenerTest {
       client.send(authenticate(new byte[5_000]));
       assertThat(client.isClosedByServer()).isTrue();
     }
-    assertThat(warnings.messages()).singleElement().asString().contains("5000 bytes to log in");
+    assertThat(warnings.messages())
+        .singleElement()
+        .asString()
+        .contains("SASL message of 5000 bytes");
   }
 
   /** It allocates nothing of what it announces. */
@@ -264,7 +267,7 @@ class SaslListenerTest {
     assertThatThrownBy(() -> ask(newcomer(""), address))
         .hasMessageContaining("listener.name.sasl.plain.sasl.jaas.config");
     assertThatThrownBy(() -> ask(newcomer("username=\"ana\" password=\"x\""), address))
-        .hasMessageContaining("does not let in 'ana'")
+        .hasMessageContaining("authentication failed for 'ana'")
         .hasMessageContaining("Invalid username or password");
     assertThat(served).hasValue(2);
   }

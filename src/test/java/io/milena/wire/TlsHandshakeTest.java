@@ -203,7 +203,7 @@ class TlsHandshakeTest {
       assertEnded(begun);
       assertThat(warnings.messages())
           .hasSize(2)
-          .allSatisfy(line -> assertThat(line).contains("no whole TLS handshake"));
+          .allSatisfy(line -> assertThat(line).contains("no complete TLS handshake"));
     }
   }
 

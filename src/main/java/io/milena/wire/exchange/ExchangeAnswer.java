@@ -14,12 +14,12 @@ import org.apache.kafka.common.utils.internals.ByteUtils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds the response to a replica fetch poll. Each session reuses one instance, and resets it only after the previous response has been written to the socket. In-memory records are coalesced, so that one write sends many of them. This class does not access files.
+ * Builds the response to a replica fetch poll. Each session reuses one instance, and resets it only
+ * after the previous response has been written to the socket. In-memory records are coalesced, so
+ * that one write sends many of them. This class does not access files.
  */
 final class ExchangeAnswer implements PrivateAnswer {
-  /**
- * The maximum number of record bytes that are copied into one response.
- */
+  /** The maximum number of record bytes that are copied into one response. */
   static final int COPY_BUFFER_BYTES = 64 * 1024;
 
   private static final int INITIAL_BYTES = 512;
@@ -31,9 +31,7 @@ final class ExchangeAnswer implements PrivateAnswer {
   private int recordsBytes;
   private int copiedFrom;
 
-  /**
- * Resets this instance for a new response.
- */
+  /** Resets this instance for a new response. */
   void begin() {
     entries.clear();
     records.clear();
@@ -43,29 +41,25 @@ final class ExchangeAnswer implements PrivateAnswer {
     error = Errors.NONE;
   }
 
-  /**
- * Makes this an error response without entries.
- */
+  /** Makes this an error response without entries. */
   void refuse(Errors refusal) {
     begin();
     error = refusal;
   }
 
-  /**
- * Returns the number of record bytes added so far.
- */
+  /** Returns the number of record bytes added so far. */
   @Override
   public int recordsBytes() {
     return recordsBytes;
   }
 
   /**
- * Adds a partition's entry.
- *
- * @param version the version of the position that this entry responds to
- * @param compaction the state of the log that the records were read from, or null to omit it
- * @param region the non-empty records, in memory or as a file region, or null if there are none
- */
+   * Adds a partition's entry.
+   *
+   * @param version the version of the position that this entry responds to
+   * @param compaction the state of the log that the records were read from, or null to omit it
+   * @param region the non-empty records, in memory or as a file region, or null if there are none
+   */
   void add(
       int handle,
       byte version,

@@ -11,24 +11,20 @@ import java.nio.ByteBuffer;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Decodes replica fetch responses.
- */
+/** Decodes replica fetch responses. */
 final class ExchangeAnswerReader {
   private static final ByteBuffer NONE = ByteBuffer.allocate(0);
 
-  /**
- * Receives each entry in order.
- */
+  /** Receives each entry in order. */
   @FunctionalInterface
   interface Sink {
     /**
- * Receives one partition's entry.
- *
- * @param version the version of the position that this entry responds to
- * @param error the partition's error, usually NONE
- * @param records a view of the body, which is empty if there are no records
- */
+     * Receives one partition's entry.
+     *
+     * @param version the version of the position that this entry responds to
+     * @param error the partition's error, usually NONE
+     * @param records a view of the body, which is empty if there are no records
+     */
     void entry(
         int handle,
         byte version,
@@ -44,11 +40,12 @@ final class ExchangeAnswerReader {
   private ExchangeAnswerReader() {}
 
   /**
- * Decodes a response body. If it is malformed, the entries before the error have already been passed to the sink.
- *
- * @return the top-level error that the leader sent instead of entries, or NONE
- * @throws MalformedFrameException if the body is not a valid response
- */
+   * Decodes a response body. If it is malformed, the entries before the error have already been
+   * passed to the sink.
+   *
+   * @return the top-level error that the leader sent instead of entries, or NONE
+   * @throws MalformedFrameException if the body is not a valid response
+   */
   static Errors read(ByteBuffer body, Sink sink) throws MalformedFrameException {
     require(body, Short.BYTES, "the error");
     Errors error = Errors.forCode(body.getShort());
@@ -59,7 +56,10 @@ final class ExchangeAnswerReader {
     int entriesBytes = body.getInt();
     if (entriesBytes < 0 || entriesBytes > body.remaining()) {
       throw new MalformedFrameException(
-          "the entries are declared as " + entriesBytes + " bytes, but the remaining size is " + body.remaining());
+          "the entries are declared as "
+              + entriesBytes
+              + " bytes, but the remaining size is "
+              + body.remaining());
     }
     ByteBuffer records = body.duplicate();
     records.position(body.position() + entriesBytes);
@@ -114,7 +114,10 @@ final class ExchangeAnswerReader {
       int sizeBytes = readUnsigned(body, "the size of records");
       if (sizeBytes > records.remaining()) {
         throw new MalformedFrameException(
-            "an entry declares " + sizeBytes + " bytes of records, but the remaining size is " + records.remaining());
+            "an entry declares "
+                + sizeBytes
+                + " bytes of records, but the remaining size is "
+                + records.remaining());
       }
       ofEntry = records.slice(records.position(), sizeBytes);
       records.position(records.position() + sizeBytes);

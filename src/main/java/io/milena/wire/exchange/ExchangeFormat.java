@@ -5,9 +5,13 @@ import java.nio.ByteBuffer;
 import org.apache.kafka.common.utils.internals.ByteUtils;
 
 /**
- * The wire format of the fetch protocol between replicas, versions 1 and 2. Integers are big-endian, and {@code uvarint} and {@code varlong} (zigzag) are encoded as in Kafka.
+ * The wire format of the fetch protocol between replicas, versions 1 and 2. Integers are
+ * big-endian, and {@code uvarint} and {@code varlong} (zigzag) are encoded as in Kafka.
  *
- * <p>A follower's node has one connection to the leader's node, with one <em>poll</em> (EXCHANGE) in flight at a time. The leader responds as soon as it has something to send, or after the maximum wait. Meanwhile, the follower reports changes in one-way <em>updates</em> (EXCHANGE_UPDATE). Both kinds of request carry entries, which are processed in order:
+ * <p>A follower's node has one connection to the leader's node, with one <em>poll</em> (EXCHANGE)
+ * in flight at a time. The leader responds as soon as it has something to send, or after the
+ * maximum wait. Meanwhile, the follower reports changes in one-way <em>updates</em>
+ * (EXCHANGE_UPDATE). Both kinds of request carry entries, which are processed in order:
  *
  * <pre>
  * request   byte flags                          bit 0: a hello follows
@@ -41,7 +45,12 @@ import org.apache.kafka.common.utils.internals.ByteUtils;
  *           the records of the entries, in order, up to the end of the frame
  * </pre>
  *
- * <p>Handles are small integers, chosen by the follower, that identify partitions on this connection. A POSITION entry specifies the fetch offset and acknowledges everything below it. The leader responds to it with records, an error or a diverging epoch at most once, and then waits for the next position. A {@code KEPT} entry advances the durable end offset within the last position. All state ends with the connection, so a new connection starts with a hello and no partitions.
+ * <p>Handles are small integers, chosen by the follower, that identify partitions on this
+ * connection. A POSITION entry specifies the fetch offset and acknowledges everything below it. The
+ * leader responds to it with records, an error or a diverging epoch at most once, and then waits
+ * for the next position. A {@link #KEPT} entry advances the durable end offset within the last
+ * position. All state ends with the connection, so a new connection starts with a hello and no
+ * partitions.
  */
 final class ExchangeFormat {
   /** The newest version. A follower uses it unless its leader rejects it. */
@@ -50,9 +59,7 @@ final class ExchangeFormat {
   /** The previous release's version, whose responses do not describe compaction. */
   static final short OLDEST_VERSION = 1;
 
-  /**
- * The exclusive upper bound for handles. No node follows this many partitions of another.
- */
+  /** The exclusive upper bound for handles. No node follows this many partitions of another. */
   static final int HANDLES_MAX = 1 << 24;
 
   static final int HELLO = 1;
@@ -67,30 +74,22 @@ final class ExchangeFormat {
   static final int ERROR = 4;
   static final int COMPACTION = 8;
 
-  /**
- * The size of the error code and the size field of the entries.
- */
+  /** The size of the error code and the size field of the entries. */
   static final int ANSWER_HEADER_BYTES = 2 + 4;
 
   private static final int VARINT_BYTES_MAX = 5;
   private static final int VARLONG_BYTES_MAX = 10;
 
-  /**
- * The maximum size of the fields that precede the entries of a request.
- */
+  /** The maximum size of the fields that precede the entries of a request. */
   static final int REQUEST_HEADER_BYTES_MAX =
       1 + 2 * 8 + 2 * 4 + VARLONG_BYTES_MAX + 3 * VARINT_BYTES_MAX;
 
-  /**
- * The maximum size of a request or response entry.
- */
+  /** The maximum size of a request or response entry. */
   static final int ENTRY_BYTES_MAX = 16 + 5 * VARINT_BYTES_MAX + 5 * VARLONG_BYTES_MAX;
 
   private ExchangeFormat() {}
 
-  /**
- * Reads an unsigned varint and checks that it fits into a non-negative int.
- */
+  /** Reads an unsigned varint and checks that it fits into a non-negative int. */
   static int readUnsigned(ByteBuffer from, String what) throws MalformedFrameException {
     int value;
     try {
@@ -99,14 +98,13 @@ final class ExchangeFormat {
       throw new MalformedFrameException(what + " cannot be read");
     }
     if (value < 0) {
-      throw new MalformedFrameException(what + " has the invalid value " + Integer.toUnsignedString(value));
+      throw new MalformedFrameException(
+          what + " has the invalid value " + Integer.toUnsignedString(value));
     }
     return value;
   }
 
-  /**
- * Reads a varlong and checks that it is at least {@code min}.
- */
+  /** Reads a varlong and checks that it is at least {@code min}. */
   static long readLong(ByteBuffer from, long min, String what) throws MalformedFrameException {
     long value;
     try {
@@ -120,9 +118,7 @@ final class ExchangeFormat {
     return value;
   }
 
-  /**
- * Checks that the frame has enough bytes left for a fixed-size field.
- */
+  /** Checks that the frame has enough bytes left for a fixed-size field. */
   static void require(ByteBuffer from, int bytes, String what) throws MalformedFrameException {
     if (from.remaining() < bytes) {
       throw new MalformedFrameException("the frame ends within " + what);
@@ -130,8 +126,9 @@ final class ExchangeFormat {
   }
 
   /**
- * Returns the buffer if it has enough space left, or else a larger copy with the same contents and position.
- */
+   * Returns the buffer if it has enough space left, or else a larger copy with the same contents
+   * and position.
+   */
   static ByteBuffer withRoom(ByteBuffer buffer, int bytes) {
     if (buffer.remaining() >= bytes) {
       return buffer;

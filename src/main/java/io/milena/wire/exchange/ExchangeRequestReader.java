@@ -9,27 +9,20 @@ import java.nio.ByteBuffer;
 import org.apache.kafka.common.Uuid;
 
 /**
- * Decodes polls and updates and passes their contents to a sink, without allocating objects for entries.
+ * Decodes polls and updates and passes their contents to a sink, without allocating objects for
+ * entries.
  */
 final class ExchangeRequestReader {
 
-  /**
- * Receives the contents of a request in order.
- */
+  /** Receives the contents of a request in order. */
   interface Sink {
-    /**
- * Receives the cluster, leader and follower IDs from the first request of a connection.
- */
+    /** Receives the cluster, leader and follower IDs from the first request of a connection. */
     void hello(Uuid clusterId, int askedNodeId, int askingNodeId) throws MalformedFrameException;
 
-    /**
- * Receives the follower's node epoch, which every request contains.
- */
+    /** Receives the follower's node epoch, which every request contains. */
     void nodeEpoch(long nodeEpoch) throws MalformedFrameException;
 
-    /**
- * Receives the limits of a poll, before its entries.
- */
+    /** Receives the limits of a poll, before its entries. */
     void poll(int maxWaitMs, int maxBytes, int partitionMaxBytes);
 
     void removed(int handle) throws MalformedFrameException;
@@ -37,13 +30,13 @@ final class ExchangeRequestReader {
     void added(int handle, Uuid topicId, int partition) throws MalformedFrameException;
 
     /**
- * Receives the follower's position in a partition.
- *
- * @param version distinguishes this position from earlier ones with the same handle
- * @param logStartOffset the follower's log start offset, from 0 to {@code logEndOffset}
- * @param newestEpoch the latest leader epoch in the follower's log, or -1
- * @param keptEndOffset the follower's durable end offset, from 0 to {@code logEndOffset}
- */
+     * Receives the follower's position in a partition.
+     *
+     * @param version distinguishes this position from earlier ones with the same handle
+     * @param logStartOffset the follower's log start offset, from 0 to {@code logEndOffset}
+     * @param newestEpoch the latest leader epoch in the follower's log, or -1
+     * @param keptEndOffset the follower's durable end offset, from 0 to {@code logEndOffset}
+     */
     void position(
         int handle,
         byte version,
@@ -60,10 +53,11 @@ final class ExchangeRequestReader {
   private ExchangeRequestReader() {}
 
   /**
- * Decodes a request body. If it is malformed, the contents before the error have already been passed to the sink.
- *
- * @throws MalformedFrameException if the body is not a valid request
- */
+   * Decodes a request body. If it is malformed, the contents before the error have already been
+   * passed to the sink.
+   *
+   * @throws MalformedFrameException if the body is not a valid request
+   */
   static void read(ByteBuffer body, boolean poll, Sink sink) throws MalformedFrameException {
     require(body, 1, "the flags");
     int flags = body.get();
@@ -111,12 +105,14 @@ final class ExchangeRequestReader {
     long start = readLong(body, 0, "a log start offset");
     long length = readLong(body, 0, "a distance to the log end");
     if (length > Long.MAX_VALUE - start) {
-      throw new MalformedFrameException("the log end offset overflows: length " + length + " from log start offset " + start);
+      throw new MalformedFrameException(
+          "the log end offset overflows: length " + length + " from log start offset " + start);
     }
     long end = start + length;
     long notKept = readLong(body, 0, "a distance to the durable end offset");
     if (notKept > end) {
-      throw new MalformedFrameException("the durable end offset is negative: " + notKept + " below log end offset " + end);
+      throw new MalformedFrameException(
+          "the durable end offset is negative: " + notKept + " below log end offset " + end);
     }
     int newestEpoch = readUnsigned(body, "the latest epoch") - 1;
     sink.position(handle, version, leaderEpoch, start, end, newestEpoch, end - notKept);

@@ -37,9 +37,7 @@ final class ExchangeRequestWriter {
     entries = 0;
   }
 
-  /**
- * Writes the limits of a poll, which precede its entries.
- */
+  /** Writes the limits of a poll, which precede its entries. */
   void poll(int maxWaitMs, int maxBytes, int partitionMaxBytes) {
     ByteUtils.writeUnsignedVarint(maxWaitMs, bytes);
     ByteUtils.writeUnsignedVarint(maxBytes, bytes);
@@ -78,16 +76,12 @@ final class ExchangeRequestWriter {
     ByteUtils.writeVarlong(keptEndOffset, bytes);
   }
 
-  /**
- * Returns the number of entries in the current request.
- */
+  /** Returns the number of entries in the current request. */
   int entries() {
     return entries;
   }
 
-  /**
- * Returns the request body, which is valid until the next request is begun.
- */
+  /** Returns the request body, which is valid until the next request is begun. */
   ByteBuffer body() {
     return bytes.duplicate().flip();
   }

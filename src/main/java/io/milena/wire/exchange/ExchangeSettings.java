@@ -3,10 +3,14 @@ package io.milena.wire.exchange;
 /**
  * The settings for fetching from leaders.
  *
- * @param maxWaitMs {@code replica.fetch.wait.max.ms}: how long a leader holds a poll when it has nothing to send
- * @param maxBytes {@code replica.fetch.response.max.bytes}: the maximum record bytes in one response, unless a single batch is larger
- * @param partitionMaxBytes {@code replica.fetch.max.bytes}: the maximum record bytes per partition in one response, unless a single batch is larger
- * @param backoffMs {@code replica.fetch.backoff.ms}: the delay before a partition is fetched again after its response could not be applied
+ * @param maxWaitMs {@code replica.fetch.wait.max.ms}: how long a leader holds a poll when it has
+ *     nothing to send
+ * @param maxBytes {@code replica.fetch.response.max.bytes}: the maximum record bytes in one
+ *     response, unless a single batch is larger
+ * @param partitionMaxBytes {@code replica.fetch.max.bytes}: the maximum record bytes per partition
+ *     in one response, unless a single batch is larger
+ * @param backoffMs {@code replica.fetch.backoff.ms}: the delay before a partition is fetched again
+ *     after its response could not be applied
  */
 public record ExchangeSettings(int maxWaitMs, int maxBytes, int partitionMaxBytes, int backoffMs) {
 

@@ -27,22 +27,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Fetches all partitions that this node follows from one leader node, over one connection with one poll in flight and updates in between. It is confined to one network loop. That loop's thread also runs the replicas' actors, so fetched records are appended on the thread that read them. Partitions can be added, removed and marked from any thread.
+ * Fetches all partitions that this node follows from one leader node, over one connection with one
+ * poll in flight and updates in between. It is confined to one network loop. That loop's thread
+ * also runs the replicas' actors, so fetched records are appended on the thread that read them.
+ * Partitions can be added, removed and marked from any thread.
  *
- * <p>The connection stays open while there are partitions. It holds the memory of the response being read and of at most one earlier response that a slow replica still needs. While it does, the records of further responses are copied, so that each slow replica holds only its own.
+ * <p>The connection stays open while there are partitions. It holds the memory of the response
+ * being read and of at most one earlier response that a slow replica still needs. While it does,
+ * the records of further responses are copied, so that each slow replica holds only its own.
  */
 final class FollowerLink implements KeptConnection.User, Runnable {
   /** While replicas hold this many bytes of copied records, the link sends no poll. */
   private static final long COPIED_BYTES_MAX = Runtime.getRuntime().maxMemory() / 16;
 
-  /**
- * The connection is closed if the leader sends nothing for this long beyond the maximum wait.
- */
+  /** The connection is closed if the leader sends nothing for this long beyond the maximum wait. */
   private static final long SILENCE_MS_MAX = 3_000;
 
   /**
- * The allowance in a response, beyond the requested bytes, for the entries and one oversized batch.
- */
+   * The allowance in a response, beyond the requested bytes, for the entries and one oversized
+   * batch.
+   */
   private static final long ANSWER_OVERHEAD_BYTES = 128L * 1024 * 1024;
 
   private static final Logger LOG = LoggerFactory.getLogger(FollowerLink.class);
@@ -55,16 +59,15 @@ final class FollowerLink implements KeptConnection.User, Runnable {
   private final AtomicBoolean scheduled = new AtomicBoolean();
   private final ExchangeRequestWriter request = new ExchangeRequestWriter();
 
-  /**
- * The partitions of the current connection, indexed by handle.
- */
+  /** The partitions of the current connection, indexed by handle. */
   private final ArrayList<@Nullable FollowedPartition> byHandle = new ArrayList<>();
 
   private final BitSet freeHandles = new BitSet();
 
   /**
- * Handles that were released during a poll. They are not reused yet, because its response may refer to them.
- */
+   * Handles that were released during a poll. They are not reused yet, because its response may
+   * refer to them.
+   */
   private final BitSet freedHandles = new BitSet();
 
   private final KeptConnection kept;
@@ -122,9 +125,7 @@ final class FollowerLink implements KeptConnection.User, Runnable {
     return leaderId;
   }
 
-  /**
- * Starts fetching a partition. May be called from any thread.
- */
+  /** Starts fetching a partition. May be called from any thread. */
   void add(FollowedPartition partition) {
     loop.execute(() -> {
       if (!closed && !partition.removed) {
@@ -136,9 +137,7 @@ final class FollowerLink implements KeptConnection.User, Runnable {
     });
   }
 
-  /**
- * Stops fetching a partition. May be called from any thread.
- */
+  /** Stops fetching a partition. May be called from any thread. */
   void remove(FollowedPartition partition) {
     partition.removed = true;
     loop.execute(() -> {
@@ -153,15 +152,14 @@ final class FollowerLink implements KeptConnection.User, Runnable {
   }
 
   /**
- * Retries connecting immediately, because the leader's node has re-registered or moved. May be called from any thread.
- */
+   * Retries connecting immediately, because the leader's node has re-registered or moved. May be
+   * called from any thread.
+   */
   void nodeChanged() {
     loop.execute(kept::retryNow);
   }
 
-  /**
- * Schedules a check of a partition whose view has changed. May be called from any thread.
- */
+  /** Schedules a check of a partition whose view has changed. May be called from any thread. */
   void mark(FollowedPartition partition) {
     if (partition.marked.compareAndSet(false, true)) {
       marked.add(partition);
@@ -171,9 +169,7 @@ final class FollowerLink implements KeptConnection.User, Runnable {
     }
   }
 
-  /**
- * Closes the link permanently. May be called from any thread.
- */
+  /** Closes the link permanently. May be called from any thread. */
   void close() {
     loop.execute(() -> {
       closed = true;
@@ -182,9 +178,7 @@ final class FollowerLink implements KeptConnection.User, Runnable {
     });
   }
 
-  /**
- * Sends any pending request. Runs on the loop's thread.
- */
+  /** Sends any pending request. Runs on the loop's thread. */
   @Override
   public void run() {
     scheduled.set(false);
@@ -222,9 +216,7 @@ final class FollowerLink implements KeptConnection.User, Runnable {
     partitions.forEach(this::mark);
   }
 
-  /**
- * Sends a poll if none is in flight, or else an update if anything has changed.
- */
+  /** Sends a poll if none is in flight, or else an update if anything has changed. */
   private void say() {
     PeerConnection open = connection;
     if (open == null || open.hasUnsent() || !deliveries.isEmpty()) {
@@ -262,9 +254,7 @@ final class FollowerLink implements KeptConnection.User, Runnable {
         request.body());
   }
 
-  /**
- * Adds the changes to a partition since its last report to the request.
- */
+  /** Adds the changes to a partition since its last report to the request. */
   private void tell(FollowedPartition partition) {
     ReplicaView view = partition.replica.view();
     if (partition.removed
@@ -480,9 +470,7 @@ final class FollowerLink implements KeptConnection.User, Runnable {
     return done.state() == Future.State.FAILED ? done.exceptionNow() : null;
   }
 
-  /**
- * Called when the replica has applied a response or failed to.
- */
+  /** Called when the replica has applied a response or failed to. */
   private void taken(FollowedPartition partition, @Nullable Throwable failure) {
     partition.answers--;
     if (failure == null && partition.answers > 0) {
@@ -497,7 +485,8 @@ final class FollowerLink implements KeptConnection.User, Runnable {
     if (failure != null && !partition.failing) {
       partition.failing = true;
       LOG.warn(
-          "Failed to apply the fetch response for {} from leader node {} ({}); retrying every {} ms",
+          "Failed to apply the fetch response for {} from leader node {} ({}); retrying every {}"
+              + " ms",
           partition,
           leaderId,
           String.valueOf(failure.getMessage()),
@@ -508,9 +497,7 @@ final class FollowerLink implements KeptConnection.User, Runnable {
     }
   }
 
-  /**
- * Suspends fetching a partition for a delay.
- */
+  /** Suspends fetching a partition for a delay. */
   private void pause(FollowedPartition partition, long delayMs) {
     partition.pausing = true;
     var _ =

@@ -26,9 +26,13 @@ import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The follower side of the fetch protocol between replicas. It makes every local follower fetch from its leader, over one {@link FollowerLink} per leader node. It discovers replicas from metadata images, so it must be subscribed after the replicas, and it learns their leaders from their views. This class is thread-safe.
+ * The follower side of the fetch protocol between replicas. It makes every local follower fetch
+ * from its leader, over one {@link FollowerLink} per leader node. It discovers replicas from
+ * metadata images, so it must be subscribed after the replicas, and it learns their leaders from
+ * their views. This class is thread-safe.
  *
- * <p>Only a replica whose replica set is led by another node has a {@link Watch}. A node without followers therefore has no links and no listeners.
+ * <p>Only a replica whose replica set is led by another node has a {@link Watch}. A node without
+ * followers therefore has no links and no listeners.
  */
 public final class FollowerLinks implements MetadataService.MetadataListener {
 
@@ -50,9 +54,7 @@ public final class FollowerLinks implements MetadataService.MetadataListener {
   private final Map<Uuid, Map<Integer, Watched>> byTopic = new HashMap<>();
   private final Map<Integer, Set<Watched>> bySet = new HashMap<>();
 
-  /**
- * A local replica, and its view listener while another node is the leader.
- */
+  /** A local replica, and its view listener while another node is the leader. */
   private static final class Watched {
     final Replica replica;
     final int setId;
@@ -65,12 +67,12 @@ public final class FollowerLinks implements MetadataService.MetadataListener {
   }
 
   /**
- * Creates the follower side.
- *
- * @param nodeEpoch supplies the current epoch of this node's registration
- * @param loops the network loops over which the links are distributed
- * @param heard called with the leader's node ID for every response
- */
+   * Creates the follower side.
+   *
+   * @param nodeEpoch supplies the current epoch of this node's registration
+   * @param loops the network loops over which the links are distributed
+   * @param heard called with the leader's node ID for every response
+   */
   public FollowerLinks(
       int nodeId,
       Uuid clusterId,
@@ -122,9 +124,7 @@ public final class FollowerLinks implements MetadataService.MetadataListener {
     return clock;
   }
 
-  /**
- * Returns a node's inter-node address, or null if the node is not registered.
- */
+  /** Returns a node's inter-node address, or null if the node is not registered. */
   @Nullable InetSocketAddress address(int node) {
     NodeImage image = metadata.image().nodes().get(node);
     if (image == null) {
@@ -134,9 +134,7 @@ public final class FollowerLinks implements MetadataService.MetadataListener {
     return InetSocketAddress.createUnresolved(first.host(), first.port());
   }
 
-  /**
- * Returns the number of nodes that this node fetches from or has fetched from.
- */
+  /** Returns the number of nodes that this node fetches from or has fetched from. */
   public int linkCount() {
     return byLeader.size();
   }
@@ -200,8 +198,8 @@ public final class FollowerLinks implements MetadataService.MetadataListener {
   }
 
   /**
- * Adds or removes the view listener, so that only replicas with a remote leader incur its cost.
- */
+   * Adds or removes the view listener, so that only replicas with a remote leader incur its cost.
+   */
   private void update(Watched watched, MetadataImage image) {
     ReplicaSetImage set = image.replicaSets().get(watched.setId);
     boolean follows =
@@ -234,9 +232,7 @@ public final class FollowerLinks implements MetadataService.MetadataListener {
     }
   }
 
-  /**
- * Returns the link to a leader node, creating it if necessary, or null after {@link #close}.
- */
+  /** Returns the link to a leader node, creating it if necessary, or null after {@link #close}. */
   @Nullable FollowerLink linkTo(int leaderId) {
     if (closed) {
       return null;
@@ -245,9 +241,7 @@ public final class FollowerLinks implements MetadataService.MetadataListener {
         leaderId, _ -> new FollowerLink(this, leaderId, loops.get(leaderId % loops.size())));
   }
 
-  /**
- * Stops all fetching. Must be called before the network loops are stopped.
- */
+  /** Stops all fetching. Must be called before the network loops are stopped. */
   public void close() {
     List<Watched> all = new ArrayList<>();
     synchronized (this) {

@@ -17,39 +17,32 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Maintains a connection to another node while it is needed. It reconnects after a failure, and closes a connection that receives nothing for too long. The reconnect backoff starts at {@link #RECONNECT_MS_MIN}, doubles up to {@link #RECONNECT_MS_MAX}, and is reset by {@link #works()}. It is confined to one network loop.
+ * Maintains a connection to another node while it is needed. It reconnects after a failure, and
+ * closes a connection that receives nothing for too long. The reconnect backoff starts at {@link
+ * #RECONNECT_MS_MIN}, doubles up to {@link #RECONNECT_MS_MAX}, and is reset by {@link #works()}. It
+ * is confined to one network loop.
  */
 final class KeptConnection implements PeerConnection.Listener {
   static final long RECONNECT_MS_MIN = 50;
   static final long RECONNECT_MS_MAX = 1_000;
 
-  /**
- * The timeout of a connection attempt, after which the next one starts with a new SYN.
- */
+  /** The timeout of a connection attempt, after which the next one starts with a new SYN. */
   static final long CONNECT_MS_MAX = 2_000;
 
   private static final Logger LOG = LoggerFactory.getLogger(KeptConnection.class);
 
-  /**
- * The callbacks of the connection's owner. All are called on the loop's thread.
- */
+  /** The callbacks of the connection's owner. All are called on the loop's thread. */
   interface User {
-    /**
- * Called when requests can be sent.
- */
+    /** Called when requests can be sent. */
     void connected(PeerConnection open);
 
     /** See {@link PeerConnection.Listener#answered}. */
     void answered(int correlationId, ByteBuffer body, ReceivedBytes memory);
 
-    /**
- * Called when all queued requests have been sent; see {@link PeerConnection#hasUnsent}.
- */
+    /** Called when all queued requests have been sent; see {@link PeerConnection#hasUnsent}. */
     void drained();
 
-    /**
- * Called when an established connection has closed. It is reopened if it is still needed.
- */
+    /** Called when an established connection has closed. It is reopened if it is still needed. */
     void disconnected();
   }
 
@@ -67,27 +60,23 @@ final class KeptConnection implements PeerConnection.Listener {
   private boolean wanted;
   private boolean connected;
 
-  /**
- * Whether a connection attempt is in progress or scheduled.
- */
+  /** Whether a connection attempt is in progress or scheduled. */
   private boolean trying;
 
-  /**
- * The number of the current attempt, by which a superseded attempt is detected.
- */
+  /** The number of the current attempt, by which a superseded attempt is detected. */
   private int attempt;
 
   private long reconnectMs = RECONNECT_MS_MIN;
   private boolean failureLogged;
 
   /**
- * Creates a connection that is not open yet.
- *
- * @param nodeId the other node's ID, for log messages
- * @param addresses supplies the node's current unresolved address, or null if it is unknown
- * @param answerMaxBytes the maximum response size
- * @param silenceMs the time without incoming data after which the connection is closed
- */
+   * Creates a connection that is not open yet.
+   *
+   * @param nodeId the other node's ID, for log messages
+   * @param addresses supplies the node's current unresolved address, or null if it is unknown
+   * @param answerMaxBytes the maximum response size
+   * @param silenceMs the time without incoming data after which the connection is closed
+   */
   KeptConnection(
       int nodeId,
       NetworkLoop loop,
@@ -105,9 +94,7 @@ final class KeptConnection implements PeerConnection.Listener {
     this.user = user;
   }
 
-  /**
- * Connects if necessary, and stays connected until {@link #close}.
- */
+  /** Connects if necessary, and stays connected until {@link #close}. */
   void open() {
     wanted = true;
     if (connection == null && !trying) {
@@ -115,9 +102,7 @@ final class KeptConnection implements PeerConnection.Listener {
     }
   }
 
-  /**
- * Closes the connection and stops reconnecting.
- */
+  /** Closes the connection and stops reconnecting. */
   void close(String reason) {
     wanted = false;
     giveUpAttempt();
@@ -127,9 +112,7 @@ final class KeptConnection implements PeerConnection.Listener {
     }
   }
 
-  /**
- * Retries connecting immediately, because the other node may have moved or restarted.
- */
+  /** Retries connecting immediately, because the other node may have moved or restarted. */
   void retryNow() {
     if (wanted && connection == null) {
       giveUpAttempt();
@@ -138,18 +121,14 @@ final class KeptConnection implements PeerConnection.Listener {
     }
   }
 
-  /**
- * Closes the current connection because of a peer error. It is reopened after the backoff.
- */
+  /** Closes the current connection because of a peer error. It is reopened after the backoff. */
   void refuse(String reason) {
     if (connection != null) {
       connection.close(reason);
     }
   }
 
-  /**
- * Resets the backoff after a valid response.
- */
+  /** Resets the backoff after a valid response. */
   void works() {
     reconnectMs = RECONNECT_MS_MIN;
     if (failureLogged) {

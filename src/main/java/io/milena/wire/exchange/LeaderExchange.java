@@ -25,7 +25,9 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The leader side of the fetch protocol between replicas. It serves the nodes that follow local partitions, with one {@link LeaderSession} per connection. It must be subscribed to metadata images after the replicas. This class is thread-safe.
+ * The leader side of the fetch protocol between replicas. It serves the nodes that follow local
+ * partitions, with one {@link LeaderSession} per connection. It must be subscribed to metadata
+ * images after the replicas. This class is thread-safe.
  */
 public final class LeaderExchange implements MetadataService.MetadataListener {
 
@@ -42,10 +44,10 @@ public final class LeaderExchange implements MetadataService.MetadataListener {
   private final Set<LeaderSession> sessions = ConcurrentHashMap.newKeySet();
 
   /**
- * Creates the leader side.
- *
- * @param heard called with the follower's node ID for every poll
- */
+   * Creates the leader side.
+   *
+   * @param heard called with the follower's node ID for every poll
+   */
   public LeaderExchange(
       int nodeId,
       Uuid clusterId,
@@ -63,9 +65,7 @@ public final class LeaderExchange implements MetadataService.MetadataListener {
     this.clock = clock;
   }
 
-  /**
- * Returns the APIs to serve on the Kafka listeners.
- */
+  /** Returns the APIs to serve on the Kafka listeners. */
   public List<PrivateApi> apis() {
     return List.of(
         new SessionApi(PrivateApi.EXCHANGE, "EXCHANGE", false, LeaderSession::onPoll),
@@ -79,9 +79,7 @@ public final class LeaderExchange implements MetadataService.MetadataListener {
             }));
   }
 
-  /**
- * Returns the number of open sessions.
- */
+  /** Returns the number of open sessions. */
   public int sessionCount() {
     return sessions.size();
   }
@@ -112,9 +110,7 @@ public final class LeaderExchange implements MetadataService.MetadataListener {
     sessions.remove(session);
   }
 
-  /**
- * Returns the local replica of a partition, or null if there is none.
- */
+  /** Returns the local replica of a partition, or null if there is none. */
   @Nullable Replica find(Uuid topicId, int partition) {
     TopicImage topic = metadata.image().topic(topicId);
     if (topic == null) {
@@ -123,9 +119,7 @@ public final class LeaderExchange implements MetadataService.MetadataListener {
     return replicas.find(topicId, new TopicPartition(topic.name(), partition));
   }
 
-  /**
- * Returns NONE if a hello is addressed to this cluster and node, or else the error.
- */
+  /** Returns NONE if a hello is addressed to this cluster and node, or else the error. */
   Errors checkHello(Uuid askedClusterId, int askedNodeId) {
     if (!askedClusterId.equals(clusterId)) {
       return Errors.INCONSISTENT_CLUSTER_ID;
@@ -134,8 +128,9 @@ public final class LeaderExchange implements MetadataService.MetadataListener {
   }
 
   /**
- * Returns NONE if the follower is registered with this node epoch, or else the error. If this node's image lags behind the registration, the follower is rejected too and retries.
- */
+   * Returns NONE if the follower is registered with this node epoch, or else the error. If this
+   * node's image lags behind the registration, the follower is rejected too and retries.
+   */
   Errors checkRegistration(int askingNodeId, long nodeEpoch) {
     NodeImage node = metadata.image().nodes().get(askingNodeId);
     if (node == null) {

@@ -28,23 +28,29 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The fetch session of one follower node on one connection. It is confined to the connection's network thread; other threads that publish views only mark the partition.
+ * The fetch session of one follower node on one connection. It is confined to the connection's
+ * network thread; other threads that publish views only mark the partition.
  *
- * <p>A poll completes as soon as there are records, a diverging epoch or an error to send. A high watermark change alone is delayed by {@link #NEWS_DELAY_MS}, so that records can accompany it. Partitions are served in the order in which they became ready, and one that does not fit into a response keeps its position in the queue. A partition that was served gets nothing more until the follower sends its new position. Nothing runs between polls, and each partition is marked at most once. A session's memory is therefore bounded by its partitions and by one response, which holds the requested bytes plus one batch.
+ * <p>A poll completes as soon as there are records, a diverging epoch or an error to send. A high
+ * watermark change alone is delayed by {@link #NEWS_DELAY_MS}, so that records can accompany it.
+ * Partitions are served in the order in which they became ready, and one that does not fit into a
+ * response keeps its position in the queue. A partition that was served gets nothing more until the
+ * follower sends its new position. Nothing runs between polls, and each partition is marked at most
+ * once. A session's memory is therefore bounded by its partitions and by one response, which holds
+ * the requested bytes plus one batch.
  *
- * <p>Records are read by a {@link PartitionRead} for each partition. A response contains the reads that have finished, so a read that blocks delays only its own partition.
+ * <p>Records are read by a {@link PartitionRead} for each partition. A response contains the reads
+ * that have finished, so a read that blocks delays only its own partition.
  */
 final class LeaderSession
     implements ConnectionContext.Attachment, ExchangeRequestReader.Sink, Runnable {
 
   /**
- * How long a high watermark change is delayed in the hope of sending it together with records.
- */
+   * How long a high watermark change is delayed in the hope of sending it together with records.
+   */
   static final long NEWS_DELAY_MS = 5;
 
-  /**
- * The upper bound for the requested response size. Only a single larger batch can exceed it.
- */
+  /** The upper bound for the requested response size. Only a single larger batch can exceed it. */
   static final int ANSWER_BYTES_MAX = 16 * 1024 * 1024;
 
   private static final int WAIT_MS_MAX = 30_000;
@@ -71,25 +77,22 @@ final class LeaderSession
   private int partitionMaxBytes;
   private boolean closed;
 
-  /**
- * The pending poll, or null. The following fields are its timers.
- */
+  /** The pending poll, or null. The following fields are its timers. */
   private @Nullable CompletableFuture<PrivateAnswer> held;
 
   private ConnectionContext.@Nullable TimerTask waitTimer;
   private ConnectionContext.@Nullable TimerTask newsTimer;
 
-  /**
- * Whether a poll is pending, in which case marking a partition wakes the session.
- */
+  /** Whether a poll is pending, in which case marking a partition wakes the session. */
   private volatile boolean polled;
 
   /**
- * Creates a session.
- *
- * @param connection the context of the first request, whose thread and timers remain usable after that request
- * @param version the version of the connection's first request, which all responses use
- */
+   * Creates a session.
+   *
+   * @param connection the context of the first request, whose thread and timers remain usable after
+   *     that request
+   * @param version the version of the connection's first request, which all responses use
+   */
   LeaderSession(LeaderExchange exchange, ConnectionContext connection, short version) {
     this.version = version;
     this.exchange = exchange;
@@ -137,9 +140,7 @@ final class LeaderSession
     }
   }
 
-  /**
- * Called when topics were created, deleted or changed. May be called from any thread.
- */
+  /** Called when topics were created, deleted or changed. May be called from any thread. */
   void topicsChanged(Set<Uuid> topics) {
     connection.execute(() -> {
       for (ServedPartition partition : partitions.all()) {
@@ -152,8 +153,9 @@ final class LeaderSession
   }
 
   /**
- * Rechecks the follower's node epoch after node registrations changed. May be called from any thread.
- */
+   * Rechecks the follower's node epoch after node registrations changed. May be called from any
+   * thread.
+   */
   void nodesChanged() {
     connection.execute(() -> {
       CompletableFuture<PrivateAnswer> waiting = held;
@@ -165,9 +167,7 @@ final class LeaderSession
     });
   }
 
-  /**
- * Schedules a check of a partition before the next response. May be called from any thread.
- */
+  /** Schedules a check of a partition before the next response. May be called from any thread. */
   void mark(ServedPartition partition) {
     if (partition.marked.compareAndSet(false, true)) {
       marked.add(partition);
@@ -177,9 +177,7 @@ final class LeaderSession
     }
   }
 
-  /**
- * Checks the marked partitions, and completes the poll if there is something to send.
- */
+  /** Checks the marked partitions, and completes the poll if there is something to send. */
   @Override
   public void run() {
     scheduled.set(false);
@@ -247,9 +245,7 @@ final class LeaderSession
     waiting.complete(next);
   }
 
-  /**
- * Clears the pending poll and its timers.
- */
+  /** Clears the pending poll and its timers. */
   private void endWait() {
     held = null;
     polled = false;
@@ -293,8 +289,8 @@ final class LeaderSession
   }
 
   /**
- * Reports the follower's position to the replica, and determines what to send to the follower.
- */
+   * Reports the follower's position to the replica, and determines what to send to the follower.
+   */
   private void lookAt(ServedPartition partition) {
     Replica replica = partition.replica;
     ReplicaView view = replica == null ? null : leaderView(partition, replica);
@@ -336,8 +332,9 @@ final class LeaderSession
   }
 
   /**
- * Returns whether the replication throttle delays a partition. If so, a timer checks it again later.
- */
+   * Returns whether the replication throttle delays a partition. If so, a timer checks it again
+   * later.
+   */
   private boolean isPostponed(ServedPartition partition, Replica replica) {
     if (partition.postponed) {
       return true;
@@ -382,8 +379,10 @@ final class LeaderSession
   }
 
   /**
- * Returns the latest view if this node is the leader in the follower's leader epoch, or else null. No error is sent in that case, because the node with the stale epoch will learn the new one from its own metadata.
- */
+   * Returns the latest view if this node is the leader in the follower's leader epoch, or else
+   * null. No error is sent in that case, because the node with the stale epoch will learn the new
+   * one from its own metadata.
+   */
   private static @Nullable ReplicaView leaderView(ServedPartition partition, Replica replica) {
     ReplicaView view = replica.view();
     return view.role() == ReplicaRole.LEADER && view.leaderEpoch() == partition.leaderEpoch
@@ -395,9 +394,7 @@ final class LeaderSession
     return Divergence.of(view.log(), partition.logEndOffset, partition.newestEpoch);
   }
 
-  /**
- * Adds a partition's pending data to the response.
- */
+  /** Adds a partition's pending data to the response. */
   private void serve(ServedPartition partition) {
     Replica replica = partition.replica;
     ReplicaView view = replica == null ? null : leaderView(partition, replica);
@@ -554,9 +551,7 @@ final class LeaderSession
     mark(partition);
   }
 
-  /**
- * Looks up the replica again, because it may have been created, deleted or recreated.
- */
+  /** Looks up the replica again, because it may have been created, deleted or recreated. */
   private void resolve(ServedPartition partition) {
     partition.follow(exchange.find(partition.topicId, partition.partition));
   }

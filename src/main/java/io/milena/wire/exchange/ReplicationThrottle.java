@@ -16,7 +16,12 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies the replication throttles of KIP-73. The replicas listed in a topic's {@code leader.replication.throttled.replicas} and {@code follower.replication.throttled.replicas} are limited to the node's {@code leader.replication.throttled.rate} and {@code follower.replication.throttled.rate}. Followers in the ISR are never throttled, so that a reassignment does not delay acknowledgements. It must be subscribed to metadata images. This class is thread-safe.
+ * Applies the replication throttles of KIP-73. The replicas listed in a topic's {@code
+ * leader.replication.throttled.replicas} and {@code follower.replication.throttled.replicas} are
+ * limited to the node's {@code leader.replication.throttled.rate} and {@code
+ * follower.replication.throttled.rate}. Followers in the ISR are never throttled, so that a
+ * reassignment does not delay acknowledgements. It must be subscribed to metadata images. This
+ * class is thread-safe.
  */
 public final class ReplicationThrottle implements MetadataService.MetadataListener {
 
@@ -29,21 +34,15 @@ public final class ReplicationThrottle implements MetadataService.MetadataListen
   private final Side following = new Side();
   private volatile MetadataImage image = MetadataImage.EMPTY;
 
-  /**
- * The throttle state of either the leader side or the follower side.
- */
+  /** The throttle state of either the leader side or the follower side. */
   private static final class Side {
     final ReplicationQuota quota = new ReplicationQuota();
 
-    /**
- * The throttled partitions, by topic.
- */
+    /** The throttled partitions, by topic. */
     final Map<String, Throttled> topics = new ConcurrentHashMap<>();
   }
 
-  /**
- * The throttled partitions of a topic. A null set means all of them.
- */
+  /** The throttled partitions of a topic. A null set means all of them. */
   private record Throttled(@Nullable Set<Integer> partitions) {
     boolean contains(int partition) {
       return partitions == null || partitions.contains(partition);
@@ -55,11 +54,11 @@ public final class ReplicationThrottle implements MetadataService.MetadataListen
   }
 
   /**
- * Sets the rates.
- *
- * @param leadingRate {@code leader.replication.throttled.rate}, in bytes per second
- * @param followingRate {@code follower.replication.throttled.rate}, in bytes per second
- */
+   * Sets the rates.
+   *
+   * @param leadingRate {@code leader.replication.throttled.rate}, in bytes per second
+   * @param followingRate {@code follower.replication.throttled.rate}, in bytes per second
+   */
   public void limit(long leadingRate, long followingRate, long nowNanos) {
     leading.quota.limit(leadingRate, nowNanos);
     following.quota.limit(followingRate, nowNanos);
@@ -87,8 +86,9 @@ public final class ReplicationThrottle implements MetadataService.MetadataListen
   }
 
   /**
- * Returns the partitions that a throttled-replicas list names for this node, or null if there are none.
- */
+   * Returns the partitions that a throttled-replicas list names for this node, or null if there are
+   * none.
+   */
   private @Nullable Throttled parse(String list) {
     if (list.trim().equals(ALL)) {
       return new Throttled(null);
@@ -103,32 +103,24 @@ public final class ReplicationThrottle implements MetadataService.MetadataListen
     return partitions.isEmpty() ? null : new Throttled(Set.copyOf(partitions));
   }
 
-  /**
- * Returns how long a local leader must wait before sending records to a follower, or 0.
- */
+  /** Returns how long a local leader must wait before sending records to a follower, or 0. */
   long leadingDelayMs(Replica leader, int follower, long nowNanos) {
     return isThrottled(leading, leader, follower) ? leading.quota.delayMs(nowNanos) : 0;
   }
 
-  /**
- * Records bytes that a local leader has sent to a follower.
- */
+  /** Records bytes that a local leader has sent to a follower. */
   void sent(Replica leader, int follower, long bytes, long nowNanos) {
     if (isThrottled(leading, leader, follower)) {
       leading.quota.record(bytes, nowNanos);
     }
   }
 
-  /**
- * Returns how long a local follower must wait before fetching, or 0.
- */
+  /** Returns how long a local follower must wait before fetching, or 0. */
   long followingDelayMs(Replica follower, long nowNanos) {
     return isThrottled(following, follower, nodeId) ? following.quota.delayMs(nowNanos) : 0;
   }
 
-  /**
- * Records bytes that a local follower has received.
- */
+  /** Records bytes that a local follower has received. */
   void taken(Replica follower, long bytes, long nowNanos) {
     if (isThrottled(following, follower, nodeId)) {
       following.quota.record(bytes, nowNanos);

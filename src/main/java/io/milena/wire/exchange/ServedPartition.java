@@ -6,18 +6,16 @@ import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of a partition in a {@link LeaderSession}: the follower's last position and the values last sent to it. It listens to the replica's views, and is otherwise confined to the session's thread.
+ * The state of a partition in a {@link LeaderSession}: the follower's last position and the values
+ * last sent to it. It listens to the replica's views, and is otherwise confined to the session's
+ * thread.
  */
 final class ServedPartition implements Runnable {
 
-  /**
- * What is pending for the follower, in increasing order of urgency.
- */
+  /** The kinds of data pending for the follower, in increasing order of urgency. */
   enum Owed {
     NOTHING,
-    /**
- * The high watermark or log start offset has changed, which is not urgent.
- */
+    /** The high watermark or log start offset has changed, which is not urgent. */
     NEWS,
     /** Records, which have not been read yet. */
     RECORDS,
@@ -32,21 +30,15 @@ final class ServedPartition implements Runnable {
   final Uuid topicId;
   final int partition;
 
-  /**
- * Whether it is in the session's queue of partitions to check.
- */
+  /** Whether it is in the session's queue of partitions to check. */
   final AtomicBoolean marked = new AtomicBoolean();
 
-  /**
- * The local replica, or null if there is none.
- */
+  /** The local replica, or null if there is none. */
   @Nullable Replica replica;
 
   boolean removed;
 
-  /**
- * Whether the follower has sent a position that no response has consumed yet.
- */
+  /** Whether the follower has sent a position that no response has consumed yet. */
   boolean positioned;
 
   byte version;
@@ -56,40 +48,33 @@ final class ServedPartition implements Runnable {
   int newestEpoch;
   long keptEndOffset;
 
-  /**
- * The offset from which records were last sent, or {@link #NOT_TOLD}.
- */
+  /** The offset from which records were last sent, or {@link #NOT_TOLD}. */
   long sentFrom = NOT_TOLD;
 
-  /**
- * Whether the position has been verified not to diverge from the leader's log.
- */
+  /** Whether the position has been verified not to diverge from the leader's log. */
   boolean agrees;
 
   /**
- * Whether the position or a new durable end offset has yet to be reported to the leader replica.
- */
+   * Whether the position or a new durable end offset has yet to be reported to the leader replica.
+   */
   boolean unacknowledged;
 
-  /**
- * Whether the replication throttle is delaying its records until a timer fires.
- */
+  /** Whether the replication throttle is delaying its records until a timer fires. */
   boolean postponed;
 
   /** The read of its next records, from its start until its result is sent or discarded. */
   @Nullable PartitionRead read;
 
-  /**
- * Determines which of the session's queues it is in.
- */
+  /** Determines which of the session's queues it is in. */
   Owed owed = Owed.NOTHING;
 
   long toldHighWatermark = NOT_TOLD;
   long toldLogStartOffset = NOT_TOLD;
 
   /**
- * Whether a response to the current position carried only the high watermark and log start offset.
- */
+   * Whether a response to the current position carried only the high watermark and log start
+   * offset.
+   */
   boolean toldNews;
 
   ServedPartition(LeaderSession session, int handle, Uuid topicId, int partition) {
@@ -99,9 +84,7 @@ final class ServedPartition implements Runnable {
     this.partition = partition;
   }
 
-  /**
- * Records the follower's new position, which must then be checked again.
- */
+  /** Records the follower's new position, which must then be checked again. */
   void stand(
       byte newVersion,
       int newLeaderEpoch,
@@ -116,7 +99,8 @@ final class ServedPartition implements Runnable {
     }
     Replica current = replica;
     if (newLogEndOffset == sentFrom && current != null) {
-      current.suspect(newLogEndOffset); // The follower could not append the records from this offset.
+      current.suspect(
+          newLogEndOffset); // The follower could not append the records from this offset.
     }
     sentFrom = NOT_TOLD;
     positioned = true;
@@ -130,9 +114,7 @@ final class ServedPartition implements Runnable {
     unacknowledged = true;
   }
 
-  /**
- * Moves the view listener to the given local replica, if there is one.
- */
+  /** Moves the view listener to the given local replica, if there is one. */
   @SuppressWarnings("ReferenceEquality") // Replicas are compared by identity.
   void follow(@Nullable Replica now) {
     Replica before = replica;
@@ -148,18 +130,14 @@ final class ServedPartition implements Runnable {
     }
   }
 
-  /**
- * Stops serving the partition in this session.
- */
+  /** Stops serving the partition in this session. */
   void end() {
     removed = true;
     positioned = false;
     follow(null);
   }
 
-  /**
- * Called on the thread of the replica's actor when it publishes a view.
- */
+  /** Called on the thread of the replica's actor when it publishes a view. */
   @Override
   public void run() {
     session.mark(this);

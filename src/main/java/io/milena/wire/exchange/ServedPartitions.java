@@ -6,9 +6,7 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The partitions of one session, indexed by the handles that the follower chose.
- */
+/** The partitions of one session, indexed by the handles that the follower chose. */
 final class ServedPartitions {
 
   private final ArrayList<@Nullable ServedPartition> byHandle = new ArrayList<>();

@@ -6,7 +6,8 @@ import io.milena.replication.ReplicaView;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Listens to a replica's views and keeps it in the link to its current leader. It runs on the thread of the replica's actor, and once on the thread that publishes metadata images.
+ * Listens to a replica's views and keeps it in the link to its current leader. It runs on the
+ * thread of the replica's actor, and once on the thread that publishes metadata images.
  */
 final class Watch implements Runnable {
   private final FollowerLinks links;

@@ -1,7 +1,11 @@
 /**
- * The fetch protocol between replicas. Followers pull records from their leaders with inter-node requests on the Kafka listener, in one session per pair of nodes.
+ * The fetch protocol between replicas. Followers pull records from their leaders with inter-node
+ * requests on the Kafka listener, in one session per pair of nodes.
  *
- * <p>{@link io.milena.wire.exchange.LeaderExchange} is the server, and {@link io.milena.wire.exchange.FollowerLinks} is the client. Both learn of changes through listeners on replica views, and send only what has changed. {@link io.milena.wire.exchange.ExchangeFormat} defines the wire format.
+ * <p>{@link io.milena.wire.exchange.LeaderExchange} is the server, and {@link
+ * io.milena.wire.exchange.FollowerLinks} is the client. Both learn of changes through listeners on
+ * replica views, and send only what has changed. {@link io.milena.wire.exchange.ExchangeFormat}
+ * defines the wire format.
  */
 @NullMarked
 package io.milena.wire.exchange;

@@ -104,7 +104,7 @@ final class PeerSocket implements AutoCloseable {
     try {
       socket.close();
     } catch (IOException ignored) {
-      // The peer is gone already; there is nothing else to release.
+      // The peer has already disconnected, and there is nothing else to release.
     }
   }
 }

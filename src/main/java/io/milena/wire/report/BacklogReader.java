@@ -17,9 +17,7 @@ import java.util.Map;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Computes consumer lag in the partitions that this node leads.
- */
+/** Computes consumer lag in the partitions that this node leads. */
 final class BacklogReader {
 
   /**
@@ -35,9 +33,7 @@ final class BacklogReader {
 
   private static final Logger LOG = LoggerFactory.getLogger(BacklogReader.class);
 
-  /**
- * The header size of a v2 record batch. The following constants locate its fields.
- */
+  /** The header size of a v2 record batch. The following constants locate its fields. */
   private static final int BATCH_HEADER_BYTES = 61;
 
   private static final int MAX_TIMESTAMP_POSITION = 35;
@@ -84,7 +80,11 @@ final class BacklogReader {
       }
       return new Backlog(0, Backlog.NONE);
     } catch (IOException gone) {
-      LOG.debug("Failed to read the timestamp of {} at offset {}: {}", place.partition(), next, gone.toString());
+      LOG.debug(
+          "Failed to read the timestamp of {} at offset {}: {}",
+          place.partition(),
+          next,
+          gone.toString());
       return new Backlog(records, Backlog.NONE);
     }
   }

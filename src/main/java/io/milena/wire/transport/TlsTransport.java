@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TlsTransport implements Transport {
 
-  /** What a handshake waits for. */
+  /** The event that a handshake is waiting for. */
   enum Awaited {
     /** More bytes from the peer. */
     READ,

@@ -186,7 +186,7 @@ class ExchangeTest {
                   .anyMatch(event ->
                       event
                           .getFormattedMessage()
-                          .contains("replication in versions 3 to 4, and was asked in 2")));
+                          .contains("replication versions 3 to 4, but the request has version 2")));
     } finally {
       logger.detachAppender(logged);
       newer.stop(0).join();

@@ -366,7 +366,7 @@ class ConfigHandlersTest {
             changing(change(resource(2, "t"), SET, "retention.ms", "1")));
     assertThat(response.responses().getFirst().errorCode())
         .isEqualTo(Errors.REQUEST_TIMED_OUT.code());
-    assertThat(response.responses().getFirst().errorMessage()).contains("may still be made");
+    assertThat(response.responses().getFirst().errorMessage()).contains("may still be applied");
   }
 
   private static AlterConfigsRequestData replacing(

@@ -235,7 +235,7 @@ class TopicHandlersTest {
 
     CreatableTopicResult result = answer.join().topics().find("t");
     assertThat(result.errorCode()).isEqualTo(Errors.REQUEST_TIMED_OUT.code());
-    assertThat(result.errorMessage()).contains("may still be made");
+    assertThat(result.errorMessage()).contains("may still be applied");
     metadata.release();
     assertThat(connection.pendingTimers()).isZero();
   }

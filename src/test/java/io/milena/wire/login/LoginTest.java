@@ -136,7 +136,7 @@ class LoginTest {
   @Test
   void aNodeOfTheClusterNeedNotLogIn() {
     assertThat(login.refusal(PrivateApi.NODE_PROOF, 0)).isNull();
-    assertThat(login.refusal(PrivateApi.KEY_MIN, 0)).contains("what nodes ask each other");
+    assertThat(login.refusal(PrivateApi.KEY_MIN, 0)).contains("an inter-node request");
     login.proved();
     assertThat(login.refusal(PrivateApi.KEY_MIN, 0)).isNull();
     assertThat(login.principal()).isNull();

@@ -103,7 +103,7 @@ class SaslExchangeTest {
         .contains("'ana'", mechanism.mechanismName(), "the password is wrong")
         .doesNotContain("secret");
     assertThat(reason(scram(mechanism, "bo\nb", "secret", Map.of())))
-        .contains("'bo?b'", "there is no such user", "users create");
+        .contains("'bo?b'", "no such user", "users create");
   }
 
   /** KIP-48. */
@@ -121,7 +121,7 @@ class SaslExchangeTest {
             });
     assertThat(reason(scram(mechanism, TOKEN_ID, "other", byToken))).contains("is wrong");
     assertThat(reason(scram(mechanism, "other", "hmac", byToken)))
-        .contains("no such delegation token");
+        .contains("delegation token does not exist");
     assertThat(reason(scram(mechanism, TOKEN_ID, "hmac", Map.of()))).contains("no such user");
   }
 

@@ -62,7 +62,7 @@ class TlsContextTest {
     Map<String, String> foreign = new HashMap<>(good);
     foreign.putAll(other.trusting());
     assertThat(refusal(foreign, "ssl.client.auth", "none"))
-        .contains("ssl.truststore.* must have the authority");
+        .contains("add the issuing CA to ssl.truststore.*");
   }
 
   @ParameterizedTest

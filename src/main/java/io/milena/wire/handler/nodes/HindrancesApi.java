@@ -17,9 +17,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Handles HINDRANCES, which reports why replicas on this node are stalled. Published replica views
- * show which high watermarks are stalled, and only those leaders are queried for the followers that
- * they are waiting for.
+ * Handles {@link PrivateApi#HINDRANCES}, which reports why replicas on this node are stalled.
+ * Published replica views show which high watermarks are stalled, and only those leaders are
+ * queried for the followers that they are waiting for.
  */
 public final class HindrancesApi implements PrivateApi {
 
@@ -47,7 +47,7 @@ public final class HindrancesApi implements PrivateApi {
 
   @Override
   public String name() {
-    return "HINDRANCES";
+    return "REPLICA_STALLS";
   }
 
   @Override

@@ -11,7 +11,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 
-/** Handles QUOTA_USES, which lists the clients with the highest quota utilization on this node. */
+/**
+ * Handles {@link PrivateApi#QUOTA_USES}, which lists the clients with the highest quota utilization
+ * on this node.
+ */
 public final class QuotaUsesApi implements PrivateApi {
 
   /** The only version. */
@@ -32,7 +35,7 @@ public final class QuotaUsesApi implements PrivateApi {
 
   @Override
   public String name() {
-    return "QUOTA_USES";
+    return "QUOTA_UTILIZATION";
   }
 
   @Override

@@ -12,8 +12,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.UnaryOperator;
 
 /**
- * Handles WHEREABOUTS, with which nodes exchange their identities and addresses. It is also served
- * during startup.
+ * Handles {@link PrivateApi#WHEREABOUTS}, with which nodes exchange their identities and addresses.
+ * It is also served during startup.
  */
 public final class WhereaboutsApi implements PrivateApi {
 
@@ -35,7 +35,7 @@ public final class WhereaboutsApi implements PrivateApi {
 
   @Override
   public String name() {
-    return "WHEREABOUTS";
+    return "NODE_ADDRESS";
   }
 
   @Override

@@ -229,7 +229,7 @@ class MetadataHandlerTest {
         .hasMessageContaining("version 11");
     assertThatThrownBy(() -> ask(12, byId(Uuid.ZERO_UUID)))
         .hasCauseInstanceOf(InvalidRequestException.class)
-        .hasMessageContaining("neither name nor id");
+        .hasMessageContaining("must have a name or an ID");
   }
 
   @Test
