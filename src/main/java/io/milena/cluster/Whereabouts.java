@@ -19,11 +19,11 @@ import org.apache.kafka.common.Uuid;
  */
 public record Whereabouts(Uuid clusterId, int nodeId, ClusterAddress address) {
 
-  /** The version of the WHEREABOUTS API. */
+  /** The version of the NODE_ADDRESS API. */
   public static final short VERSION = 0;
 
   /**
-   * Encodes the WHEREABOUTS request or response, version 0: cluster ID (2 x int64), node ID
+   * Encodes the NODE_ADDRESS request or response, version 0: cluster ID (2 x int64), node ID
    * (int32), host (UTF), port (int32).
    */
   public byte[] encode() {

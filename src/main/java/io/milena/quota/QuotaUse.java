@@ -26,9 +26,9 @@ public record QuotaUse(String quota, Map<String, String> names, double ratio) {
   }
 
   /**
-   * Serializes a QUOTA_USES response, version 0. It consists of the number of entries (int32) and,
-   * for each, the quota name (UTF), the ratio (float64), the number of entity names (int32), and
-   * the type and value of each name (both UTF).
+   * Serializes a QUOTA_UTILIZATION response, version 0. It consists of the number of entries
+   * (int32) and, for each, the quota name (UTF), the ratio (float64), the number of entity names
+   * (int32), and the type and value of each name (both UTF).
    */
   public static byte[] encode(List<QuotaUse> uses) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();

@@ -27,9 +27,9 @@ public record Hindrance(
   }
 
   /**
-   * Encodes the HINDRANCES response, version 0: replica count (int32); for each replica its node
-   * (int32), topic (UTF), partition (int32), disk-full flag (boolean), and the count (int32) and
-   * IDs (int32 each) of the nodes that it waits for.
+   * Encodes the REPLICA_STALLS response, version 0: replica count (int32); for each replica its
+   * node (int32), topic (UTF), partition (int32), disk-full flag (boolean), and the count (int32)
+   * and IDs (int32 each) of the nodes that it waits for.
    */
   public static byte[] encode(List<Hindrance> hindrances) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
