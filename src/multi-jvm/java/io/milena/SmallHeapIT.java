@@ -3,6 +3,7 @@ package io.milena;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.milena.node.Await;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -82,7 +83,9 @@ class SmallHeapIT {
           groups++;
         }
         assertThat(groups).isGreaterThan(50);
-        assertThat(node.output()).contains("the node's heap is nearly full");
+        Await.until(
+            () -> node.output().contains("the node's heap is nearly full"),
+            "the node logs a warning");
         assertThat(sendAndRead(node, "after")).containsExactly("after");
         node.kill();
         node.start();

@@ -54,11 +54,16 @@ public final class Main {
       System.exit(said.exitCode());
       return;
     }
+    NodeLogging.startBackgroundWriter();
     Runtime.getRuntime()
         .addShutdownHook(
             new Thread(
                 () -> {
-                  node.stop();
+                  try {
+                    node.stop();
+                  } finally {
+                    NodeLogging.stopBackgroundWriter();
+                  }
                   files.remove();
                 },
                 "milena-stop"));

@@ -4,11 +4,13 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.LogbackServiceProvider;
+import ch.qos.logback.core.Appender;
 import ch.qos.logback.core.ConsoleAppender;
 import ch.qos.logback.core.encoder.LayoutWrappingEncoder;
 import ch.qos.logback.core.filter.Filter;
 import ch.qos.logback.core.spi.FilterReply;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,6 +31,27 @@ public final class NodeLogging extends LogbackServiceProvider {
     }
   }
 
+  /**
+   * Moves writing to a separate thread. The startup logs directly, so its output stays in order.
+   */
+  static void startBackgroundWriter() {
+    backgroundAppender().ifPresent(Appender::start);
+  }
+
+  /** Writes the events that are still queued. Later events are not logged. */
+  static void stopBackgroundWriter() {
+    backgroundAppender().ifPresent(Appender::stop);
+  }
+
+  /** Returns nothing if the operator has configured logging. */
+  private static Optional<BackgroundAppender> backgroundAppender() {
+    return LoggerFactory.getILoggerFactory() instanceof LoggerContext context
+            && context.getLogger(Logger.ROOT_LOGGER_NAME).getAppender(BackgroundAppender.NAME)
+                instanceof BackgroundAppender appender
+        ? Optional.of(appender)
+        : Optional.empty();
+  }
+
   @Override
   public void initialize() {
     LoggerContext context = (LoggerContext) getLoggerFactory();
@@ -45,7 +68,7 @@ public final class NodeLogging extends LogbackServiceProvider {
     console.setEncoder(encoder);
     console.addFilter(new EarlyAnswers());
     console.start();
-    context.getLogger(Logger.ROOT_LOGGER_NAME).addAppender(console);
+    context.getLogger(Logger.ROOT_LOGGER_NAME).addAppender(new BackgroundAppender(console));
     context.getLogger(Logger.ROOT_LOGGER_NAME).setLevel(Level.WARN);
     context
         .getLogger("io.milena")

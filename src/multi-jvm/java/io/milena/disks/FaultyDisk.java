@@ -21,6 +21,8 @@ final class FaultyDisk {
   static final int EIO = 5;
   static final int ENOSPC = 28;
 
+  private static final String OUTPUT = "output.txt";
+
   enum Operation {
     WRITE,
     READ,
@@ -76,7 +78,7 @@ final class FaultyDisk {
         new NodeProcess(
             directory.resolve("data"),
             new NodeProcess.Place("127.0.0.1", FreePorts.next(), entry),
-            directory.resolve("output.txt"),
+            directory.resolve(OUTPUT),
             List.of(settings));
     node.setting("milena.network.threads=1");
     node.start();
@@ -90,8 +92,17 @@ final class FaultyDisk {
 
   /** Fails an operation on all files of a topic until {@link #repair}. */
   void fail(Operation operation, String topic, int errno) throws IOException {
+    inject(operation, "/" + topic + "-", errno);
+  }
+
+  /** Blocks writes to the node's standard output until {@link #repair}. */
+  void blockOutput() throws IOException {
+    inject(Operation.WRITE, "/" + OUTPUT, 0);
+  }
+
+  private void inject(Operation operation, String pathPart, int errno) throws IOException {
     Files.writeString(hits, "");
-    String rule = operation.name().toLowerCase(Locale.ROOT) + " " + errno + " /" + topic + "-";
+    String rule = operation.name().toLowerCase(Locale.ROOT) + " " + errno + " " + pathPart;
     Path written = Files.writeString(directory.resolve("fault.new"), rule);
     Files.move(written, control, StandardCopyOption.ATOMIC_MOVE);
   }

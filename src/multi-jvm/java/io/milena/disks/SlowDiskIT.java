@@ -5,9 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.milena.ClientAccess;
 import io.milena.NodeProcess;
 import io.milena.disks.FaultyDisk.Operation;
+import java.net.Socket;
+import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -136,6 +139,27 @@ class SlowDiskIT {
 
     assertServedWhileBlocked(disk, healthy::roundTrip, List.of(first, second));
     assertThat(slow.receive(1).get()).containsExactly("first");
+  }
+
+  @Test
+  void blockedLogOutputDelaysNoRequestAndIsWrittenLater() throws Exception {
+    start();
+    TopicClient healthy = topic("healthy", 1, Map.of());
+
+    disk.blockOutput();
+    URI address = URI.create("//" + node.bootstrap());
+    try (Socket socket = new Socket(address.getHost(), address.getPort())) {
+      // The network loop logs a warning about a request with an unknown API key.
+      socket
+          .getOutputStream()
+          .write(ByteBuffer.allocate(14).putInt(10).putShort((short) 999).array());
+      assertThat(disk.awaitHits(1)).noneMatch(thread -> thread.startsWith("milena-network"));
+    }
+    healthy.roundTrip();
+
+    disk.repair();
+    node.terminate();
+    assertThat(node.output()).contains("key 999");
   }
 
   @Tag(WHOLE_LIST)
