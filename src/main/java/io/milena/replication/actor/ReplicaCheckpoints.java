@@ -11,14 +11,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -42,7 +44,8 @@ final class ReplicaCheckpoints {
   private final Supplier<Collection<ReplicaHandle>> replicas;
   private final Clock clock;
   private final Executor io;
-  private final AtomicBoolean recoveryPointsWanted = new AtomicBoolean();
+  private final AtomicReference<@Nullable CompletableFuture<Boolean>> nextWrite =
+      new AtomicReference<>();
   private final Set<LogDirectory> failing = new HashSet<>();
   private final Map<LogDirectory, Map<String, Uuid>> writtenTopicIds = new HashMap<>();
   private volatile long lastNanos;
@@ -116,15 +119,21 @@ final class ReplicaCheckpoints {
    * Schedules a checkpoint of the recovery points and log start offsets, so that the next crash
    * neither repeats a completed recovery nor restores deleted records. Calls that are made while a
    * write is scheduled share that write.
+   *
+   * @return completes after the write, with false if it failed
    */
-  void writeRecoveryPointsSoon() {
-    if (recoveryPointsWanted.compareAndSet(false, true)) {
-      CompletableFuture.delayedExecutor(pauseMs(), TimeUnit.MILLISECONDS, io)
-          .execute(() -> {
-            recoveryPointsWanted.set(false);
-            writeRecoveryPoints();
-          });
+  CompletionStage<Boolean> writeRecoveryPointsSoon() {
+    CompletableFuture<Boolean> written = new CompletableFuture<>();
+    CompletableFuture<Boolean> scheduled = nextWrite.compareAndExchange(null, written);
+    if (scheduled != null) {
+      return scheduled;
     }
+    return written.completeAsync(
+        () -> {
+          nextWrite.set(null);
+          return writeRecoveryPoints();
+        },
+        CompletableFuture.delayedExecutor(pauseMs(), TimeUnit.MILLISECONDS, io));
   }
 
   private Map<TopicPartition, Long> offsets(

@@ -20,6 +20,8 @@ import io.milena.replication.ReplicaRole;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
@@ -58,8 +60,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
    * @param io runs background flushes and file deletions
    * @param flushers returns the executor for the flushes of one replica in fsync mode; see {@link
    *     FlushRounds}
-   * @param checkpointSoon requests a checkpoint after the log start offset or recovery point
-   *     changed
+   * @param checkpoints stores a changed log start offset or recovery point
    * @param diskSpace is notified when an append fails on a full disk
    * @param onOffline is notified when a replica goes offline, with its log's failure if there is
    *     one
@@ -70,10 +71,17 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
       Clock clock,
       Executor io,
       Supplier<Executor> flushers,
-      Runnable checkpointSoon,
+      Checkpoints checkpoints,
       DiskSpace diskSpace,
       BiConsumer<ReplicaHandle, Optional<LogFailedException>> onOffline,
       Function<ReplicaHandle, InSyncReports> inSync) {}
+
+  /** Writes the log start offsets and recovery points of all replicas on this node. */
+  public interface Checkpoints {
+
+    /** Schedules a write. The stage completes after it, with false if it failed. */
+    CompletionStage<Boolean> writeSoon();
+  }
 
   private final ReplicaHandle handle;
   private final PartitionLog log;
@@ -368,11 +376,43 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
   }
 
   private void onDeleteRecords(ReplicaCommand.DeleteRecords delete) {
-    if (core.deleteRecords(delete.offset(), delete.reply())) {
+    CompletableFuture<Long> deleted = core.isFsync() ? new CompletableFuture<>() : delete.reply();
+    if (core.isFsync()) {
+      replyAfterCheckpoint(deleted, delete.reply());
+    }
+    if (core.deleteRecords(delete.offset(), deleted)) {
       publish();
-      environment.checkpointSoon().run();
+      environment.checkpoints().writeSoon();
       core.completeDeletions();
     }
+  }
+
+  /** Delays the reply until the log start offset is on disk, so a crash cannot undo a deletion. */
+  private void replyAfterCheckpoint(
+      CompletableFuture<Long> deleted, CompletableFuture<Long> reply) {
+    var _ = reply.whenComplete((_, _) -> deleted.cancel(false)); // The caller may give up.
+    var _ =
+        deleted
+            .thenCompose(lowWatermark ->
+                environment
+                    .checkpoints()
+                    .writeSoon()
+                    .thenApply(isWritten -> {
+                      if (!isWritten) {
+                        throw Errors.KAFKA_STORAGE_ERROR.exception(
+                            "the log start offset of "
+                                + handle.partition()
+                                + " could not be stored");
+                      }
+                      return lowWatermark;
+                    }))
+            .whenComplete((lowWatermark, failure) -> {
+              if (failure == null) {
+                reply.complete(lowWatermark);
+              } else {
+                reply.completeExceptionally(failure);
+              }
+            });
   }
 
   private void scheduleExpiry(long nowNanos) {
@@ -425,20 +465,20 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
             handle.partition(),
             fromOffset);
         onFollowed();
-        environment.checkpointSoon().run();
+        environment.checkpoints().writeSoon();
       }
       case FollowedAnswer.Truncated truncated -> {
         logTruncation(truncated, answered.answer());
         onFollowed();
         if (truncated.toOffset() < recoveryPoint) {
           // Otherwise the next startup would conclude that the log has lost records.
-          environment.checkpointSoon().run();
+          environment.checkpoints().writeSoon();
         }
       }
     }
     if (log.logStartOffset() != logStartOffset) {
       // Otherwise deleted records would return if this node crashed and then became the leader.
-      environment.checkpointSoon().run();
+      environment.checkpoints().writeSoon();
     }
     if (followed instanceof FollowedAnswer.Refused(Errors error, String message)) {
       LOG.warn("Follower {} rejected a batch from its leader: {}", handle.partition(), message);
@@ -500,7 +540,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
     flushes.onFlushed(flushed.flush());
     if (settling) {
       settling = false;
-      environment.checkpointSoon().run();
+      environment.checkpoints().writeSoon();
     }
     if (wasAwaited) {
       core.onLogEnd();

@@ -64,6 +64,8 @@ class ReplicaActorTest {
 
   private final AtomicInteger recordsDeleted = new AtomicInteger();
 
+  private volatile CompletableFuture<Boolean> checkpoint = new CompletableFuture<>();
+
   private int minInSyncReplicas;
 
   @BeforeEach
@@ -109,7 +111,10 @@ class ReplicaActorTest {
                     Clock.system(),
                     io::add,
                     () -> io::add,
-                    recordsDeleted::incrementAndGet,
+                    () -> {
+                      recordsDeleted.incrementAndGet();
+                      return checkpoint;
+                    },
                     new DiskSpace(() -> CompletableFuture.completedStage(null), Clock.system()),
                     (_, _) -> {},
                     _ -> InSyncReports.NONE)));
@@ -429,6 +434,27 @@ class ReplicaActorTest {
     assertThat(await(handle.deleteRecords(-1))).isEqualTo(2);
     assertThat(handle.view().log().logStartOffset()).isEqualTo(2);
     assertThat(recordsDeleted).as("each is noted on disk soon").hasValue(2);
+  }
+
+  @Test
+  void inFsyncModeADeletionIsAcknowledgedOnlyAfterItsCheckpoint() {
+    open(Map.of("durability", "fsync"), 1);
+    handle.tell(lead(0, List.of(NODE), List.of(NODE)));
+    CompletionStage<AppendOutcome> appended = append(ACKS_ALL, "a", "b");
+    awaitIo().run();
+    await(appended);
+
+    CompletionStage<Long> deleted = handle.deleteRecords(1);
+    // The actor handles commands in order, so it has handled the deletion when it rejects this one.
+    assertThatThrownBy(() -> await(handle.deleteRecords(3)))
+        .hasCauseInstanceOf(OffsetOutOfRangeException.class);
+    assertThat(deleted.toCompletableFuture()).isNotDone();
+    checkpoint.complete(true);
+    assertThat(await(deleted)).isEqualTo(1);
+
+    checkpoint = CompletableFuture.completedFuture(false);
+    assertThatThrownBy(() -> await(handle.deleteRecords(2)))
+        .hasCauseInstanceOf(Errors.KAFKA_STORAGE_ERROR.exception().getClass());
   }
 
   @Test
