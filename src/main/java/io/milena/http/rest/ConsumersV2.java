@@ -38,6 +38,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.regex.PatternSyntaxException;
@@ -71,6 +72,7 @@ public final class ConsumersV2 {
   private final Scheduler scheduler;
   private final ExecutionContextExecutor executor;
   private final Map<Key, ConsumerInstance> instances = new ConcurrentHashMap<>();
+  private final AtomicBoolean isIdleCheckScheduled = new AtomicBoolean();
 
   public ConsumersV2(
       HttpNode node,
@@ -244,10 +246,13 @@ public final class ConsumersV2 {
 
   /** Schedules the check for idle instances, which repeats while any instances exist. */
   private void lookLater() {
-    scheduler.scheduleOnce(LOOK_INTERVAL, this::look, executor);
+    if (isIdleCheckScheduled.compareAndSet(false, true)) {
+      scheduler.scheduleOnce(LOOK_INTERVAL, this::look, executor);
+    }
   }
 
   private void look() {
+    isIdleCheckScheduled.set(false);
     long now = node.clock().monotonicNanos();
     instances
         .values()
