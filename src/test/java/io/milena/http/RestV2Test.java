@@ -20,6 +20,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.RemoveMembersFromConsumerGroupOptions;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -384,6 +385,30 @@ class RestV2Test {
     post(second + "/subscription", "{\"topics\":[\"subscribed\"]}");
     assertThat(records(second, JSON, 1).getFirst().path("value").asText()).isEqualTo("more");
     assertThat(http.send("DELETE", second, V2, "").statusCode()).isEqualTo(204);
+  }
+
+  @Test
+  void consumerWaitsForAnOffsetThatAnOpenTransactionCommits() throws Exception {
+    create("pending", 1);
+    http.send(
+        "POST",
+        "/topics/pending",
+        BINARY,
+        "{\"records\":[{\"value\":\"YQ==\"},{\"value\":\"Yg==\"}]}");
+    String consumer = consumer("pending-group", "{\"auto.offset.reset\":\"earliest\"}");
+    try (var producer = node.producer(Map.of("transactional.id", "pending"));
+        var member = node.consumer(Map.of("group.id", "pending-group"))) {
+      producer.initTransactions();
+      producer.beginTransaction();
+      producer.sendOffsetsToTransaction(
+          Map.of(new TopicPartition("pending", 0), new OffsetAndMetadata(1)),
+          member.groupMetadata());
+      post(consumer + "/assignments", "{\"partitions\":[{\"topic\":\"pending\",\"partition\":0}]}");
+      var poll = http.request(consumer + "/records?timeout=200").header("Accept", BINARY);
+      assertThat(http.bytes(poll).body()).asString().isEqualTo("[]");
+      producer.commitTransaction();
+    }
+    assertThat(records(consumer, BINARY, 1).getFirst().path("offset").asLong()).isEqualTo(1);
   }
 
   @Test

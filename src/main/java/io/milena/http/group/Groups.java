@@ -143,12 +143,28 @@ public final class Groups {
   }
 
   /**
-   * Returns the committed offsets, omitting partitions without one.
+   * Returns the committed offsets, omitting partitions without one. Offsets in open transactions
+   * are not considered.
    *
    * @param partitions the partitions to fetch, or null for all
    */
   public CompletionStage<Map<TopicPartition, Committed>> committed(
       String group, @Nullable List<TopicPartition> partitions) {
+    return committed(group, partitions, false);
+  }
+
+  /**
+   * Returns the offsets from which a consumer resumes. Unlike {@link #committed(String, List)},
+   * this method retries until the transactions that commit offsets for the partitions have ended
+   * (KIP-447).
+   */
+  public CompletionStage<Map<TopicPartition, Committed>> stableCommitted(
+      String group, @Nullable List<TopicPartition> partitions) {
+    return committed(group, partitions, true);
+  }
+
+  private CompletionStage<Map<TopicPartition, Committed>> committed(
+      String group, @Nullable List<TopicPartition> partitions, boolean requireStable) {
     OffsetFetchRequestData.OffsetFetchRequestGroup asked =
         new OffsetFetchRequestData.OffsetFetchRequestGroup().setGroupId(group).setTopics(null);
     if (partitions != null) {
@@ -163,24 +179,28 @@ public final class Groups {
       }
       asked.setTopics(List.copyOf(topics.values()));
     }
-    return apis.retrying(
-        () -> apis.coordinator(group).thenCompose(coordinator -> fetch(coordinator, asked)));
+    return apis.retrying(() ->
+        apis.coordinator(group)
+            .thenCompose(coordinator -> fetch(coordinator, asked, requireStable)));
   }
 
   /** Returns all committed offsets. Fails immediately if this node is not the coordinator. */
   public CompletionStage<Map<TopicPartition, Committed>> committedHere(String group) {
     return fetch(
         apis.nodeId(),
-        new OffsetFetchRequestData.OffsetFetchRequestGroup().setGroupId(group).setTopics(null));
+        new OffsetFetchRequestData.OffsetFetchRequestGroup().setGroupId(group).setTopics(null),
+        false);
   }
 
   private CompletionStage<Map<TopicPartition, Committed>> fetch(
-      int coordinator, OffsetFetchRequestData.OffsetFetchRequestGroup asked) {
+      int coordinator,
+      OffsetFetchRequestData.OffsetFetchRequestGroup asked,
+      boolean requireStable) {
     return apis.callAt(
             coordinator,
             ApiKeys.OFFSET_FETCH,
             VERSION_WITH_NAMES,
-            new OffsetFetchRequestData().setGroups(List.of(asked)).setRequireStable(true),
+            new OffsetFetchRequestData().setGroups(List.of(asked)).setRequireStable(requireStable),
             OffsetFetchResponseData.class)
         .thenApply(response -> {
           var answer = response.groups().getFirst();
@@ -192,6 +212,11 @@ public final class Groups {
                   topic
                       .partitions()
                       .forEach(each -> {
+                        if (requireStable) {
+                          // An error must not be taken for a missing offset, which would reset the
+                          // consumer.
+                          Errors.forCode(each.errorCode()).maybeThrow();
+                        }
                         if (each.committedOffset() >= 0) {
                           committed.put(
                               new TopicPartition(topic.name(), each.partitionIndex()),

@@ -214,7 +214,7 @@ public final class HttpLogins {
                   + (users.takesTokens()
                       ? " nor Bearer with a token"
                       : " nor another enabled scheme: to accept tokens, add OAUTHBEARER to"
-                            + " sasl.enabled.mechanisms")));
+                          + " sasl.enabled.mechanisms")));
     }
 
     /** Fails the authentication after a delay, to slow down password guessing. */

@@ -90,7 +90,7 @@ public final class GroupAdminV3 {
                               404,
                               404,
                               ("group %s has no matching committed offsets: specify topics or"
-                                   + " partitions, and a position in \"to\"")
+                                      + " partitions, and a position in \"to\"")
                                   .formatted(group));
                         }
                         Map<TopicPartition, Committed> after = new TreeMap<>(Groups.ORDER);

@@ -53,7 +53,7 @@ final class GroupBeginnings implements ConsumerAssignment.Beginnings {
   public CompletionStage<Void> find(
       List<TopicPartition> partitions, Consumer<Map<TopicPartition, Long>> found) {
     return groups
-        .committed(group, partitions)
+        .stableCommitted(group, partitions)
         .thenCompose(committed -> {
           Map<TopicPartition, Long> begin = new HashMap<>();
           committed.forEach((partition, offset) -> begin.put(partition, offset.offset()));

@@ -76,8 +76,8 @@ final class PolledRecords {
         500,
         50002,
         ("the %s of the record at offset %d of %s is not %s: read it with a consumer of format"
-             + " binary, or skip it: POST {\"offsets\": [{\"topic\": \"%s\", \"partition\": %d,"
-             + " \"offset\": %d}]} to this consumer's /positions")
+                + " binary, or skip it: POST {\"offsets\": [{\"topic\": \"%s\", \"partition\": %d,"
+                + " \"offset\": %d}]} to this consumer's /positions")
             .formatted(
                 part,
                 offset,

@@ -154,7 +154,7 @@ final class SharedReading implements GroupMember.Listener {
   @Override
   public void assigned(List<TopicPartition> partitions) {
     groups
-        .committed(group, partitions)
+        .stableCommitted(group, partitions)
         .whenComplete((known, failure) ->
             stage.run(() -> {
               if (failure != null) {

@@ -70,7 +70,7 @@ final class StreamPlanner {
             .query("group")
             .orElseThrow(
                 () -> HttpFailure.badRequest("from=committed requires the parameter group"));
-    return new Groups(exchange.apis()).committed(group, null);
+    return new Groups(exchange.apis()).stableCommitted(group, null);
   }
 
   /** Creates the plan. {@code committed} has the start offsets for {@code from=committed}. */
