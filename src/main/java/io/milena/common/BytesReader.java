@@ -11,8 +11,7 @@ import java.util.function.Supplier;
 import org.apache.kafka.common.Uuid;
 
 /**
- * Reads what {@link BytesWriter} wrote; whatever does not fit is an {@link
- * UnreadableBytesException}.
+ * Reads the encoding of {@link BytesWriter}. Malformed input causes an {@link UnreadableBytesException}.
  */
 public final class BytesReader {
 
@@ -21,14 +20,16 @@ public final class BytesReader {
   private int version;
 
   /**
-   * @param what names the bytes in errors
-   */
+ * @param what a description of the input for error messages
+ */
   public BytesReader(byte[] bytes, String what) {
     this.bytes = ByteBuffer.wrap(bytes);
     this.what = what;
   }
 
-  /** The version of the layout, once it has been read. */
+  /**
+ * Returns the format version, once it has been read and set.
+ */
   public int version() {
     return version;
   }
@@ -37,7 +38,9 @@ public final class BytesReader {
     version = newVersion;
   }
 
-  /** The result of reading everything that is left: neither less nor more may be there. */
+  /**
+ * Runs a reader that must consume exactly the remaining bytes, and returns its result.
+ */
   public <T> T whole(Supplier<T> reader) {
     T result;
     try {
@@ -45,10 +48,10 @@ public final class BytesReader {
     } catch (BufferUnderflowException e) {
       throw damaged("ends too early");
     } catch (IllegalStateException | IllegalArgumentException e) {
-      throw damaged("contradicts itself: " + e.getMessage());
+      throw damaged("is inconsistent: " + e.getMessage());
     }
     if (bytes.hasRemaining()) {
-      throw damaged("goes on for " + bytes.remaining() + " bytes after its end");
+      throw damaged("has " + bytes.remaining() + " trailing bytes");
     }
     return result;
   }
@@ -60,7 +63,7 @@ public final class BytesReader {
   public boolean bool() {
     int value = u8();
     if (value > 1) {
-      throw damaged("has " + value + " where 0 or 1 belongs");
+      throw damaged("has " + value + " where 0 or 1 is expected");
     }
     return value == 1;
   }
@@ -80,18 +83,18 @@ public final class BytesReader {
   public int int32() {
     long value = number();
     if (value != (int) value) {
-      throw damaged("has " + value + " where 32 bits belong");
+      throw damaged("has " + value + " where a 32-bit number is expected");
     }
     return (int) value;
   }
 
   /**
-   * A number of things that follow, each of at least one byte: so a damaged one allocates little.
-   */
+ * Reads the number of items that follow. Each item takes at least one byte, so a corrupt count cannot cause a large allocation.
+ */
   public int count() {
     int count = int32();
     if (count < 0 || count > bytes.remaining()) {
-      throw damaged("announces " + count + " items in " + bytes.remaining() + " bytes");
+      throw damaged("declares " + count + " items in " + bytes.remaining() + " bytes");
     }
     return count;
   }
@@ -127,9 +130,11 @@ public final class BytesReader {
     return items;
   }
 
-  /** The bytes are not what belongs here. */
+  /**
+ * Returns an exception that reports corruption at the current position.
+ */
   public UnreadableBytesException damaged(String how) {
     return new UnreadableBytesException(
-        what + " is damaged at byte " + bytes.position() + ": it " + how);
+        what + " is corrupt at byte " + bytes.position() + ": it " + how);
   }
 }

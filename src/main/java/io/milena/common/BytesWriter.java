@@ -9,20 +9,22 @@ import java.util.function.Consumer;
 import org.apache.kafka.common.Uuid;
 
 /**
- * Writes values in few bytes: numbers are variable-length (LEB128 of the zigzag value), strings are
- * UTF-8 after their length, ids are 16 bytes, lists follow their size, optional values a byte 0 or
- * 1. {@link BytesReader} reads them.
+ * Writes values in a compact binary encoding, which {@link BytesReader} reads. Numbers are zigzag varints (LEB128), strings are length-prefixed UTF-8, and UUIDs take 16 bytes. A list is prefixed with its size, and an optional value with a byte of 0 or 1.
  */
 public final class BytesWriter {
 
   private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
 
-  /** Everything written so far. */
+  /**
+ * Returns the bytes written so far.
+ */
   public byte[] toByteArray() {
     return bytes.toByteArray();
   }
 
-  /** One byte, 0 to 255. */
+  /**
+ * Writes an unsigned byte (0 to 255).
+ */
   public void u8(int value) {
     bytes.write(value);
   }
@@ -31,7 +33,9 @@ public final class BytesWriter {
     u8(value ? 1 : 0);
   }
 
-  /** Zigzag, then seven bits a byte, lowest first. */
+  /**
+ * Writes a zigzag varint: seven bits per byte, least significant first.
+ */
   public void number(long value) {
     long rest = (value << 1) ^ (value >> 63);
     while ((rest & ~0x7FL) != 0) {
@@ -41,7 +45,9 @@ public final class BytesWriter {
     u8((int) rest);
   }
 
-  /** A byte array, after its length. */
+  /**
+ * Writes a length-prefixed byte array.
+ */
   public void bytes(byte[] value) {
     number(value.length);
     bytes.writeBytes(value);
@@ -68,7 +74,9 @@ public final class BytesWriter {
     }
   }
 
-  /** Their number, then each as {@code item} writes it. */
+  /**
+ * Writes the number of items, then calls {@code item} to write each.
+ */
   public <T> void list(Collection<T> items, Consumer<T> item) {
     number(items.size());
     items.forEach(item);

@@ -1,21 +1,23 @@
 package io.milena.common;
 
 /**
- * The seam through which everything outside pure cores reads time. Pure cores take time as an
- * argument instead.
+ * The source of time, which tests can replace. Pure state machines do not use it; they take the time as an argument.
  */
 public interface Clock {
 
   /**
-   * Wall-clock time in milliseconds since the epoch; may jump. For timestamps that people and
-   * clients see.
-   */
+ * Returns the wall-clock time in milliseconds since the epoch, which may jump. Use it for timestamps that users and clients see.
+ */
   long wallClockMs();
 
-  /** Monotonic time in nanoseconds from an arbitrary origin. For intervals and deadlines. */
+  /**
+ * Returns monotonic time in nanoseconds from an arbitrary origin. Use it for intervals and deadlines.
+ */
   long monotonicNanos();
 
-  /** The machine's clocks. */
+  /**
+ * Returns the system clock.
+ */
   static Clock system() {
     return SystemClock.INSTANCE;
   }

@@ -1,8 +1,6 @@
 package io.milena.common;
 
 /**
- * What one node says to another over Akka remoting: control messages only, immutable, of ids and
- * numbers. Written as CBOR by Jackson, but for Raft's own (reference.conf binds them); Java
- * serialisation is off, so a message without this marker cannot leave its node.
+ * Marks a message that nodes send to each other over Akka remoting. These are immutable control messages that consist of IDs and numbers. Jackson serializes them as CBOR, except for the Raft messages (see the bindings in reference.conf). Java serialization is disabled, so a message without this marker cannot be sent to another node.
  */
 public interface ClusterMessage {}

@@ -6,28 +6,30 @@ import java.lang.management.MemoryType;
 import java.lang.management.MemoryUsage;
 
 /**
- * Whether the heap has room for more of what stays. A process whose heap is full ends; so what
- * clients can make as many of as they like is refused before that.
+ * Checks whether the heap can hold more long-lived state. The process exits when its heap is full, so requests for state that clients can create without limit are rejected before that happens.
  */
 public final class HeapRoom {
 
-  /** In percent of what is for objects that stay, which is two thirds of the heap. */
+  /**
+ * The threshold, in percent of the old generation, which is two thirds of the heap.
+ */
   private static final int USED_MAX = 95;
 
   private HeapRoom() {}
 
   /**
-   * Whether so much is in use, also after garbage was collected, that nothing more should be made
-   * which stays.
-   */
+ * Returns whether so much of the heap is in use after garbage collection that no more long-lived state should be created.
+ */
   public static boolean isScarce() {
     Runtime runtime = Runtime.getRuntime();
-    // Nearly always says enough, and costs nothing.
+    // The first check is cheap and almost always sufficient.
     return isAbove(runtime.totalMemory() - runtime.freeMemory(), runtime.maxMemory() / 2, 100)
         && ManagementFactory.getMemoryPoolMXBeans().stream().anyMatch(HeapRoom::isFull);
   }
 
-  /** Of the last collection, if there was one: what is in use now may be garbage. */
+  /**
+ * Checks the usage after the last collection, if any, because the current usage includes garbage.
+ */
   private static boolean isFull(MemoryPoolMXBean pool) {
     MemoryUsage collected = pool.getCollectionUsage();
     return pool.getType() == MemoryType.HEAP

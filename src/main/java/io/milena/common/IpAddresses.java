@@ -2,12 +2,16 @@ package io.milena.common;
 
 import java.net.InetAddress;
 
-/** IP addresses in writing. */
+/**
+ * Utilities for IP address literals.
+ */
 public final class IpAddresses {
 
   private IpAddresses() {}
 
-  /** Whether a text is an address, and not a name that somebody would have to look up. */
+  /**
+ * Returns whether a text is an IP address literal, as opposed to a host name that requires a lookup.
+ */
   public static boolean isValid(String text) {
     try {
       var _ = InetAddress.ofLiteral(text);

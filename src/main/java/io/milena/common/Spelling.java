@@ -4,19 +4,25 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.Optional;
 
-/** Finds what a misspelt name was meant to be. */
+/**
+ * Suggests corrections for misspelled names.
+ */
 public final class Spelling {
 
   private Spelling() {}
 
-  /** The known name that is most alike, if no more than {@code lettersMax} letters differ. */
+  /**
+ * Returns the most similar known name, if its edit distance is at most {@code lettersMax}.
+ */
   public static Optional<String> nearest(String name, Collection<String> known, int lettersMax) {
     return known.stream()
         .min(Comparator.comparingInt(each -> distance(name, each)))
         .filter(each -> distance(name, each) <= lettersMax);
   }
 
-  /** How many letters to change, add or leave out to get from one to the other (Levenshtein). */
+  /**
+ * Returns the Levenshtein distance between two strings.
+ */
   private static int distance(String from, String to) {
     int[] costs = new int[to.length() + 1];
     for (int j = 0; j < costs.length; j++) {

@@ -1,6 +1,8 @@
 package io.milena.common;
 
-/** The machine's clocks, read directly. */
+/**
+ * The clock of the operating system.
+ */
 enum SystemClock implements Clock {
   INSTANCE;
 

@@ -1,6 +1,8 @@
 package io.milena.common;
 
-/** Bytes are not of the layout that belongs there, or of a newer one. */
+/**
+ * Thrown if bytes are not in the expected format, or are in a newer version of it.
+ */
 public final class UnreadableBytesException extends RuntimeException {
   private static final long serialVersionUID = 1;
 

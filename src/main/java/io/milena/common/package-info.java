@@ -1,4 +1,6 @@
-/** Ids, errors, the clock and randomness seams, and units that every other package shares. */
+/**
+ * Utilities that all other packages share: the clock, a binary encoding, thread management and IP addresses.
+ */
 @NullMarked
 package io.milena.common;
 

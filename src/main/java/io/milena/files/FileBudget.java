@@ -3,24 +3,19 @@ package io.milena.files;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Shares out the files that a process may have open.
- *
+ * Divides the file descriptors of the process among their users.
  * <ul>
- *   <li>Some are set aside for what must always go on: the metadata journal, flushes, checkpoints,
- *       new files, connections to other nodes, code that is loaded.
- *   <li>Of the rest connections may have three quarters.
- *   <li>Logs have what connections leave, at least a quarter. They need no more than that for long,
- *       as they can close any file that nobody is reading or writing just now.
+ * <li>Some are reserved for work that must never stop: the metadata journal, flushes, checkpoints, new files, connections to other nodes and class loading.
+ * <li>Connections may use three quarters of the rest.
+ * <li>Logs get what connections do not use, and at least a quarter. That is enough, because they can close any file that is not currently being read or written.
  * </ul>
- *
- * Any thread.
+ * <p>This class is thread-safe.
  */
 public final class FileBudget {
 
   /**
-   * A node that serves has some 130 files open besides connections and logs, and some 30 threads
-   * that open one at a time.
-   */
+ * A running node has about 130 files open besides connections and logs, and about 30 threads that each open one file at a time.
+ */
   static final int SET_ASIDE = 256;
 
   private static final FileBudget PROCESS = new FileBudget(FileLimit.ofProcess());
@@ -30,48 +25,59 @@ public final class FileBudget {
   private final AtomicInteger connections = new AtomicInteger();
 
   /**
-   * @param limit files that may be open
-   */
+ * @param limit the maximum number of open file descriptors
+ */
   FileBudget(int limit) {
     this.limit = limit;
     this.shared = limit - Math.min(SET_ASIDE, limit / 2);
   }
 
-  /** That of this process. */
+  /**
+ * Returns the budget of this process.
+ */
   public static FileBudget ofProcess() {
     return PROCESS;
   }
 
-  /** Files that may be open: {@code ulimit -n}. */
+  /**
+ * Returns the maximum number of open file descriptors ({@code ulimit -n}).
+ */
   public int limit() {
     return limit;
   }
 
-  /** Whether the limit is so low that even a node without much to do may run out of files. */
+  /**
+ * Returns whether the limit is so low that even a lightly loaded node may run out of file descriptors.
+ */
   public boolean isShort() {
     return limit < 2 * SET_ASIDE;
   }
 
-  /** How many connections there may be. */
+  /**
+ * Returns the maximum number of connections.
+ */
   public int connectionsMax() {
     return shared - shared / 4;
   }
 
-  /** Whether one more connection leaves the others enough. */
+  /**
+ * Returns whether the budget allows another connection.
+ */
   public boolean hasRoomForConnection() {
     return connections.get() < connectionsMax();
   }
 
   /**
-   * Connections have been opened or closed.
-   *
-   * @param more how many more are open now; fewer when negative
-   */
+ * Records that connections were opened or closed.
+ * @param more the change in the number of open connections; negative if connections were closed
+ */
   public void countConnections(int more) {
     connections.addAndGet(more);
   }
 
-  /** How many files of logs there may be at the moment. */
+  /**
+ * Returns how many log files may currently be open.
+ */
   int logFilesMax() {
     return Math.max(shared / 4, shared - connections.get());
   }

@@ -6,7 +6,9 @@ import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** How many files this process may have open at a time: {@code ulimit -n}. */
+/**
+ * Reads the file descriptor limit of this process ({@code ulimit -n}).
+ */
 final class FileLimit {
 
   private static final Path LINUX = Path.of("/proc/self/limits");
@@ -14,10 +16,12 @@ final class FileLimit {
 
   private FileLimit() {}
 
-  /** The limit, or the largest number when there is none or nobody says. */
+  /**
+ * Returns the limit, or {@link Integer#MAX_VALUE} if it is unlimited or unknown.
+ */
   static int ofProcess() {
     try {
-      // What the management bean knows costs a start much more.
+      // Querying the management bean would add much more to the startup time.
       return Files.exists(LINUX) ? parse(Files.readString(LINUX)) : ofBean();
     } catch (IOException unreadable) {
       return ofBean();
@@ -31,10 +35,9 @@ final class FileLimit {
   }
 
   /**
-   * The soft limit, which the JVM has raised to the hard one.
-   *
-   * @param limits as Linux shows them: a line each, of a name, the soft and the hard limit
-   */
+ * Returns the soft limit, which the JVM has raised to the hard limit.
+ * @param limits the content of {@code /proc/self/limits}: one line per resource, with its name, soft limit and hard limit
+ */
   static int parse(String limits) {
     for (String line : limits.split("\n", -1)) {
       if (line.startsWith(NAME)) {

@@ -9,14 +9,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The files of logs that are open, in a bounded number: one more has those rest that were not used
- * for longest, and {@link #restIdle} all that nobody uses. Any thread.
+ * Bounds the number of open log files. Opening a file beyond the limit closes the least recently used ones, and {@link #restIdle} closes all idle files. This class is thread-safe.
  */
 public final class OpenFiles {
 
   private static final Logger LOG = LoggerFactory.getLogger(OpenFiles.class);
 
-  /** Made to rest at once where one more than allowed is open, so that the next finds room. */
+  /**
+ * The number of extra files to close when the limit is exceeded, so that the next files can be opened without evicting others.
+ */
   private static final int REST_AT_ONCE = 16;
 
   private static final OpenFiles PROCESS = new OpenFiles(FileBudget.ofProcess()::logFilesMax);
@@ -24,41 +25,48 @@ public final class OpenFiles {
   private final IntSupplier max;
 
   /**
-   * As a clock's hand meets them: those that were used since it last passed stay, and go to the
-   * end. Guarded by this.
-   */
+ * The open files in the order of the CLOCK algorithm: a file that was used since it was last visited stays open and moves to the end. Guarded by this.
+ */
   private final ArrayDeque<RestingFile> open = new ArrayDeque<>();
 
   /**
-   * @param max how many may be open, unless more are just being used
-   */
+ * @param max supplies the maximum number of open files, which is exceeded only if more are in use at once
+ */
   OpenFiles(IntSupplier max) {
     this.max = max;
   }
 
-  /** Those of this process, within {@link FileBudget#ofProcess}. */
+  /**
+ * Returns the instance of this process, which is bounded by {@link FileBudget#ofProcess}.
+ */
   public static OpenFiles ofProcess() {
     return PROCESS;
   }
 
-  /** A file that rests until it is used. */
+  /**
+ * Returns a channel that opens its file on first use.
+ */
   public RestingFile file(RestingFile.Source source) {
     return new RestingFile(this, source);
   }
 
-  /** How many are open. */
+  /**
+ * Returns the number of open files.
+ */
   public synchronized int count() {
     return open.size();
   }
 
   /**
-   * Closes the files that nobody has used again since they were opened, or this was called last.
-   */
+ * Closes the files that have not been used again since they were opened or since the last call.
+ */
   public void restIdle() {
     rest(Integer.MAX_VALUE, count(), false);
   }
 
-  /** Opens a file and counts a call in, see {@link RestingFile}. Holds no lock of a file. */
+  /**
+ * Opens a file and registers a call on it (see {@link RestingFile}). The caller must not hold the lock of any file.
+ */
   FileChannel open(RestingFile file) throws IOException {
     int tooMany = count() + 1 - max.getAsInt();
     if (tooMany > 0) {
@@ -76,11 +84,9 @@ public final class OpenFiles {
   }
 
   /**
-   * Closes some files where something failed because too many are open: others than logs may have
-   * taken more than their share.
-   *
-   * @return whether it is worth another try
-   */
+ * Closes some log files if an operation failed because too many files are open. Other parts of the process may have exceeded their share.
+ * @return whether the operation is worth retrying
+ */
   public boolean makeRoomAfter(IOException failure) {
     return Shortage.of(failure) == Shortage.FILES && makeRoom(REST_AT_ONCE) > 0;
   }
@@ -89,16 +95,18 @@ public final class OpenFiles {
     open.add(file);
   }
 
-  /** Closes some, those that were not used lately first; returns how many. */
+  /**
+ * Closes files, preferring those that were not used recently, and returns how many it closed.
+ */
   private int makeRoom(int wanted) {
     int resting = rest(wanted, 2 * count(), false);
     return resting == 0 ? rest(wanted, count(), true) : resting;
   }
 
   /**
-   * @param wanted closes so many at most
-   * @param looks looks at so many at most
-   */
+ * @param wanted the maximum number of files to close
+ * @param looks the maximum number of files to examine
+ */
   private int rest(int wanted, int looks, boolean evenFresh) {
     int resting = 0;
     for (int i = 0; i < looks && resting < wanted; i++) {
@@ -123,8 +131,8 @@ public final class OpenFiles {
     try {
       return file.rest(evenFresh);
     } catch (IOException failure) {
-      // The descriptor is gone all the same; what was not written back shows when it is forced.
-      LOG.warn("closing a file of a log failed: {}", failure.toString());
+      // The descriptor is released regardless. A write-back error is reported by the next flush.
+      LOG.warn("Failed to close a log file: {}", failure.toString());
       return true;
     }
   }

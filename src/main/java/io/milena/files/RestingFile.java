@@ -13,28 +13,25 @@ import java.nio.channels.WritableByteChannel;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A file that is open only while it is used: {@link OpenFiles} closes it when it rests, and the
- * next use opens it again. Whoever holds it need not know. Any thread; positions are absolute, it
- * has none of its own.
- *
- * <p>A file is never closed under its users: each call counts itself in and out, which costs two
- * atomic additions to a field of this object where the file is open.
- *
- * <p>Errors of writing back that the kernel has not told anybody yet are told to whoever opens and
- * forces the file next, unless it has forgotten the file by then: what must be known to be on disk
- * is forced before it rests.
+ * A file channel that holds a file descriptor only while it is in use. {@link OpenFiles} releases the descriptor of an idle channel, and the next call reopens the file transparently. This class is thread-safe. It supports only absolute positions.
+ * <p>The descriptor is never released during a call: each call increments and decrements a reference count, which costs two atomic operations if the file is open.
+ * <p>The kernel reports a pending write-back error to whoever opens and flushes the file next, unless it has evicted the inode by then. Data that must be known to be durable therefore has to be flushed before the descriptor is released.
  */
 public final class RestingFile extends FileChannel {
 
-  /** Opens the file, at its present place. */
+  /**
+ * Opens the file at its current path.
+ */
   @FunctionalInterface
   public interface Source {
     /**
-     * @throws IOException also when another file is there by now
-     */
+ * @throws IOException if the file cannot be opened, or if a different file is now at its path
+ */
     FileChannel open() throws IOException;
 
-    /** The file rests: what else was kept for its users may go. Holds no lock. */
+    /**
+ * Called without a lock after the descriptor was released, so that related resources can be released too.
+ */
     default void onRest() {}
   }
 
@@ -53,16 +50,19 @@ public final class RestingFile extends FileChannel {
   private final OpenFiles owner;
   private final Source source;
 
-  /** Null while it rests. Written under the lock of this. */
+  /**
+ * Null while the descriptor is released. Written under the lock of this object.
+ */
   private volatile @Nullable FileChannel channel;
 
-  /** How many calls are under way, or that it rests. Leaves and enters rest under that lock. */
+  /**
+ * The number of calls in progress, or {@link #RESTS} while the descriptor is released. It changes to and from that value only under the lock of this object.
+ */
   private volatile int users = RESTS;
 
   /**
-   * Whether it was used again since it was opened or last asked to rest, so that what is used once
-   * does not drive out what is used all the time. A race costs nothing but time.
-   */
+ * Whether the file was used again since it was opened or last considered for eviction. This prevents files that are used once from evicting frequently used ones. A data race on this field only affects performance.
+ */
   private boolean isFresh;
 
   RestingFile(OpenFiles owner, Source source) {
@@ -70,9 +70,11 @@ public final class RestingFile extends FileChannel {
     this.source = source;
   }
 
-  // ---- opening and resting
+  // ---- opening and releasing the descriptor
 
-  /** Counts a call in, and opens the file if it rests. {@link #leave()} must follow. */
+  /**
+ * Registers a call, and reopens the file if necessary. The caller must call {@link #leave()} afterwards.
+ */
   private FileChannel enter() throws IOException {
     int before = users;
     while (before != RESTS) {
@@ -96,13 +98,15 @@ public final class RestingFile extends FileChannel {
     USERS.getAndAdd(this, -1);
   }
 
-  /** Opens the file, unless somebody was quicker, and counts a call in. */
+  /**
+ * Opens the file unless another thread already has, and registers a call.
+ */
   synchronized FileChannel openAndEnter() throws IOException {
     if (!isOpen()) {
       throw new ClosedChannelException();
     }
     FileChannel open = channel;
-    if (open == null || !open.isOpen()) { // An interrupted thread closes it for all.
+    if (open == null || !open.isOpen()) { // An interrupt closes it for all threads.
       open = source.open();
       channel = open;
     }
@@ -116,11 +120,10 @@ public final class RestingFile extends FileChannel {
   }
 
   /**
-   * Closes the file if nobody uses it.
-   *
-   * @param evenFresh whether also when somebody has since this was asked last
-   * @return false when it stays open
-   */
+ * Releases the descriptor unless a call is in progress.
+ * @param evenFresh whether to release it even if the file was used since the last attempt
+ * @return false if the file stays open
+ */
   boolean rest(boolean evenFresh) throws IOException {
     FileChannel open;
     synchronized (this) {
@@ -141,7 +144,9 @@ public final class RestingFile extends FileChannel {
     return true;
   }
 
-  /** Closes the file for good: who reads from it now or later fails. */
+  /**
+ * Closes the file permanently. Reads in progress and later reads fail.
+ */
   @Override
   protected void implCloseChannel() throws IOException {
     synchronized (this) {
@@ -153,18 +158,22 @@ public final class RestingFile extends FileChannel {
     }
   }
 
-  /** Does what must not meet the file being opened, such as giving it another name. */
+  /**
+ * Runs an operation that must not race with reopening the file, such as renaming it.
+ */
   public synchronized void undisturbed(Change change) throws IOException {
     change.run();
   }
 
-  /** Something done to a file by its name. */
+  /**
+ * An operation on the path of a file.
+ */
   @FunctionalInterface
   public interface Change {
     void run() throws IOException;
   }
 
-  // ---- using it
+  // ---- I/O
 
   @Override
   public int read(ByteBuffer target, long position) throws IOException {
@@ -227,7 +236,9 @@ public final class RestingFile extends FileChannel {
     }
   }
 
-  /** The mapping does not need the file to stay open. */
+  /**
+ * Maps a region of the file. The mapping remains valid after the descriptor is released.
+ */
   @Override
   public MappedByteBuffer map(MapMode mode, long position, long sizeBytes) throws IOException {
     FileChannel open = enter();
@@ -238,7 +249,9 @@ public final class RestingFile extends FileChannel {
     }
   }
 
-  /** The mapping does not need the file to stay open. */
+  /**
+ * Maps a region of the file. The mapping remains valid after the descriptor is released.
+ */
   @Override
   public java.lang.foreign.MemorySegment map(
       MapMode mode, long position, long sizeBytes, java.lang.foreign.Arena arena)
@@ -251,10 +264,10 @@ public final class RestingFile extends FileChannel {
     }
   }
 
-  // ---- what a file without a position of its own cannot do
+  // ---- unsupported operations: the channel has no position
 
   private static UnsupportedOperationException withoutPosition() {
-    return new UnsupportedOperationException("a file that rests has no position and no locks");
+    return new UnsupportedOperationException("A reopenable file channel does not support positions or locks");
   }
 
   @Override

@@ -4,26 +4,32 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an operation on a file lacked. Nothing is broken then: it works again once there is more, or
- * less is asked for.
+ * A resource that a file operation ran out of. A shortage does not indicate a fault: the operation succeeds again once more of the resource is available or demand drops.
  */
 public enum Shortage {
-  /** The device, or the quota of the user, has no space left, or no inode. */
+  /**
+ * The device or the user's disk quota has no space or no inodes left.
+ */
   SPACE(
       "no space is left on the device (or no inode, see 'df -i'): free some, or shorten retention"),
 
-  /** The process has as many files open as it may. */
+  /**
+ * The process has reached its file descriptor limit.
+ */
   FILES(
       "too many files are open: raise the limit of open files (ulimit -n, LimitNOFILE) and restart"
           + " the node"),
 
-  /** All processes of the machine together have. */
+  /**
+ * The machine has reached its system-wide limit of open files.
+ */
   FILES_OF_MACHINE("too many files are open on this machine: raise fs.file-max"),
 
-  /** The kernel has no memory, or the process has as many memory maps as it may. */
+  /**
+ * The kernel is out of memory, or the process has reached its limit of memory mappings.
+ */
   MEMORY(
-      "the machine has no memory left for it, or the process too many memory maps: free some, or"
-          + " raise vm.max_map_count");
+      "the machine is out of memory, or the process has too many memory maps: free memory, or raise vm.max_map_count");
 
   private final String remedy;
 
@@ -31,12 +37,16 @@ public enum Shortage {
     this.remedy = remedy;
   }
 
-  /** What is lacking and what to do, for people; follows a colon. */
+  /**
+ * Returns a description of the shortage and its remedy, worded to follow a colon in a message.
+ */
   public String remedy() {
     return remedy;
   }
 
-  /** What was lacking when this failed; null when something else went wrong. */
+  /**
+ * Returns the shortage that caused a failure, or null if it had another cause.
+ */
   public static @Nullable Shortage of(IOException failure) {
     // The JDK, not the C library, supplies this text when mmap fails with ENOMEM.
     if (String.valueOf(failure.getMessage()).contains("Map failed")) {

@@ -1,7 +1,5 @@
 /**
- * The files that this process may have open: how many there are, who may have how many of them, and
- * files that hold one only while they are used. Also what else a process or its machine runs out
- * of, which is never a fault of a disk or of another node.
+ * File handling: the file descriptor budget of the process, channels that hold a descriptor only while they are in use, and atomic file replacement. This package also recognizes resource shortages of the process or machine, which must not be treated as a failure of a disk or of another node.
  */
 @NullMarked
 package io.milena.files;

@@ -14,7 +14,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 
-/** Akka's configuration of one node: what is in the files, and what only the running node knows. */
+/**
+ * Builds the Akka configuration of a node from the configuration files and from values that are only known at run time.
+ */
 final class AkkaSettings {
 
   private AkkaSettings() {}

@@ -6,8 +6,7 @@ import io.milena.node.settings.SecuredDefaults;
 import java.util.stream.Collectors;
 
 /**
- * What a node prints once it serves: where it listens, where data lies, and what to try next.
- * bin/milena start --daemon finds it in the node's log by its first and its last two lines.
+ * The banner that a node prints when it is ready: its addresses, its data directory and commands to try. {@code bin/milena start --daemon} locates it in the node's log by its first line and its last two lines.
  */
 public final class Banner {
 
@@ -16,11 +15,10 @@ public final class Banner {
   private Banner() {}
 
   /**
-   * The text.
-   *
-   * @param startMs how long the start took
-   * @param log where the node's output goes, empty when that is the terminal
-   */
+ * Returns the text of the banner.
+ * @param startMs the startup time
+ * @param log the file that receives the node's output; empty if it goes to the terminal
+ */
   static String of(Node node, long startMs, String log) {
     String listener = node.kafkaAddresses().getFirst().toString();
     String bootstrap = listener.replaceFirst("^(0\\.0\\.0\\.0|\\[::]|localhost):", "127.0.0.1:");
@@ -63,15 +61,13 @@ public final class Banner {
   }
 
   /**
-   * How clients log in to a secured node: whoever reads this adds a name and a password, which no
-   * log is to have.
-   *
-   * @param directory of the certificates
-   */
+ * Returns the client settings for a secured node. They contain placeholders for the user name and password, because credentials must not appear in a log.
+ * @param directory the directory of the certificates
+ */
   private static String ofClients(String bootstrap, String directory) {
     return """
-    Clients log in over TLS: 'bin/milena users create NAME' makes a user, 'acls add' gives rights.
-      bin/milena  is %s here by itself, by client.properties in the data directory
+    Clients authenticate over TLS: 'bin/milena users create NAME' adds a user, 'acls add' grants access.
+      bin/milena  authenticates as %s automatically, using client.properties in the data directory
       Java        security.protocol=SASL_SSL
                   ssl.truststore.type=PEM  ssl.truststore.location=%s
                   sasl.mechanism=SCRAM-SHA-512  sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required username="NAME" password="...";
@@ -87,9 +83,8 @@ public final class Banner {
   }
 
   /**
-   * The same in the words that Apache Kafka's brokers have had for it: programs that start one in a
-   * container, such as Testcontainers, wait for one or the other.
-   */
+ * Returns the messages that various versions of Apache Kafka log when a broker has started. Tools that start a broker in a container, such as Testcontainers, wait for one of them.
+ */
   static String inKafkasWords(int nodeId) {
     return "[KafkaServer id=%1$d] started (kafka.server.KafkaServer); [KafkaRaftServer nodeId=%1$d] Kafka Server started; Transitioning from RECOVERY to RUNNING\n"
         .formatted(nodeId);

@@ -16,32 +16,31 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How a node that stops has others lead in its place, and leaves their cluster. That is done before
- * its listeners close: the others would count that as a crash, and until then clients hear from
- * this node where to go.
- *
- * <p>All of it is for the sake of those that stay. Where nobody does, as the others are gone or
- * stopping too, nothing is handed over; where that shows only meanwhile, nothing is waited for any
- * more.
+ * Performs a controlled shutdown: hands this node's leaderships over to other nodes, and leaves the cluster. This happens before the listeners close, because the other nodes would treat that as a crash, and because this node can still redirect clients in the meantime.
+ * <p>These steps only benefit the nodes that keep running. If all other nodes are down or stopping, nothing is handed over. If that becomes true during the shutdown, it stops waiting.
  */
 final class Departure {
 
   private static final Logger LOG = LoggerFactory.getLogger(Departure.class);
 
-  /** For all steps together. What is not done then is an emergency of the others' then. */
+  /**
+ * The timeout for all steps together. The other nodes recover from anything unfinished as they would from a crash.
+ */
   private static final Duration TIMEOUT = Duration.ofSeconds(8);
 
-  /** How long others are given to be in sync: whoever lacks more than a little takes longer. */
+  /**
+ * How long other replicas get to join the ISR. That is only enough for a replica with little lag.
+ */
   private static final Duration STAND_INS_TIMEOUT = Duration.ofSeconds(4);
 
   /**
-   * What comes after the leadership of partitions is much work for the others, too. On a busy
-   * machine clients would wait for it that are just turning to their new leaders: the longest wait
-   * for an acknowledgement, where the metadata leader stopped, went from 0.27 to 0.17 s (medians).
-   */
+ * The pause after partition leadership has moved. The remaining steps also load the other nodes, which on a busy machine would delay clients that are switching to their new leaders. With this pause, the longest wait for an acknowledgement while the metadata leader stops fell from 0.27 to 0.17 s (medians).
+ */
   private static final Duration TURNING = Duration.ofMillis(500);
 
-  /** Without word of a metadata leader for so long, a stop waits for none. */
+  /**
+ * If there has been no contact with a metadata leader for this long, the shutdown does not wait for one.
+ */
   private static final Duration NO_LEADER_TIMEOUT = Duration.ofSeconds(2);
 
   private final Node.Parts life;
@@ -53,7 +52,9 @@ final class Departure {
     this.nobodyStays = life.others().whenNoneStays().toCompletableFuture();
   }
 
-  /** Leaves, or finds that there is nobody to leave. */
+  /**
+ * Performs the shutdown steps, unless no other node remains.
+ */
   static void leave(Node.Parts life) {
     new Departure(life).leave();
   }
@@ -61,24 +62,24 @@ final class Departure {
   private void leave() {
     MetadataMember metadata = life.metadata();
     if (!nobodyStays.isDone() && metadata.isCutOffFor(NO_LEADER_TIMEOUT)) {
-      LOG.warn("the metadata group has no leader: this node stops without handing anything over");
+      LOG.warn("The metadata quorum has no leader, so this node stops without a controlled shutdown");
       return;
     }
-    step("waiting for others to be in sync", STAND_INS_TIMEOUT, life.standIns()::whenReady);
+    step("Waiting for other replicas to be in sync", STAND_INS_TIMEOUT, life.standIns()::whenReady);
     boolean isLeading = isLeading(metadata.service().image());
     step(
-        "handing leadership of partitions over",
+        "Handing over partition leadership",
         () ->
             metadata
                 .service()
                 .submit(new MetadataCommand.BeginShutdown(life.self().nodeId(), life.nodeEpoch())));
     if (isLeading) {
-      step("waiting for clients to turn to others", Departure::clientsTurn);
+      step("Waiting for clients to switch to the new leaders", Departure::clientsTurn);
     }
-    step("handing the metadata leadership over", metadata::resign);
-    step("handing replica sets over", () -> life.leaders().handOver(TIMEOUT));
+    step("Handing over the metadata leadership", metadata::resign);
+    step("Handing over replica sets", () -> life.leaders().handOver(TIMEOUT));
     step(
-        "leaving the cluster",
+        "Leaving the cluster",
         () -> {
           Cluster cluster = Cluster.get(life.system());
           cluster.manager().tell(Leave.create(cluster.selfMember().address()));
@@ -114,7 +115,7 @@ final class Departure {
       Thread.currentThread().interrupt();
     } catch (TimeoutException late) {
       LOG.warn(
-          "{} is not done after {} ms; the stop goes on without it",
+          "{} did not finish within {} ms; continuing the shutdown",
           doing,
           (System.nanoTime() - begunNanos) / 1_000_000);
     } catch (ExecutionException failure) {

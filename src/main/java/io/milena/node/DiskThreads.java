@@ -7,9 +7,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Up to so many threads, which end when they have had nothing to do for a while; more tasks wait.
- * Where the process gets no further thread those that are there do the work, and where there is
- * none whoever asks for it: a log that is never closed would hold up a node's stop for ever.
+ * A bounded thread pool whose idle threads time out, and which queues excess tasks. If the process cannot create another thread, the existing threads do the work, and if there are none, the caller does. Otherwise a log that is never closed would block the node's shutdown forever.
  */
 final class DiskThreads extends ElasticExecutor {
 
@@ -28,11 +26,10 @@ final class DiskThreads extends ElasticExecutor {
     try {
       super.execute(task);
     } catch (
-        OutOfMemoryError withoutThread) { // Java's word for it; the heap's own ends the process.
+        OutOfMemoryError withoutThread) { // A thread limit; a full heap ends the process.
       if (!isShort.getAndSet(true)) {
         LOG.warn(
-            "no more threads can be had, so that work with the disks takes longer: raise the limit"
-                + " of threads (ulimit -u, TasksMax, pids.max) and restart the node");
+            "Cannot create more threads, so disk operations will be slower: raise the limit" + " of threads (ulimit -u, TasksMax, pids.max) and restart the node");
       }
       if (getPoolSize() == 0 || !getQueue().offer(task)) {
         task.run();

@@ -7,12 +7,16 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Whether other machines reach a node that lets everybody do everything. */
+/**
+ * Detects a node that other machines can reach without authentication or authorization.
+ */
 final class Exposure {
 
   private Exposure() {}
 
-  /** A line for its owner, where that is so. */
+  /**
+ * Returns a warning for the operator if the node is exposed.
+ */
   static Optional<String> warning(NodeConfig config) {
     if (!config.kafka("authorizer.class.name", "").isBlank()) {
       return Optional.empty();
@@ -28,7 +32,7 @@ final class Exposure {
     return reached.isEmpty()
         ? Optional.empty()
         : Optional.of(
-            "everybody who reaches %s may read, write and change everything: start a new node with --secure, or see docs/security.md"
+            "Anyone who can reach %s can read, write and change everything: start a new node with --secure, or see docs/security.md"
                 .formatted(
                     reached.stream()
                         .map(address ->

@@ -60,7 +60,9 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.apache.kafka.common.Uuid;
 
-/** Every API that a node serves at its Kafka listeners. */
+/**
+ * Creates the handlers of all APIs that a node serves on its Kafka listeners.
+ */
 final class Handlers {
 
   /** Kafka's default of {@code fetch.max.bytes}. */
@@ -68,7 +70,9 @@ final class Handlers {
 
   private Handlers() {}
 
-  /** What other nodes may ask. */
+  /**
+ * Returns the inter-node APIs.
+ */
   static List<PrivateApi> ofNodes(
       int nodeId,
       Services services,
@@ -89,7 +93,9 @@ final class Handlers {
     return apis;
   }
 
-  /** What clients may ask. */
+  /**
+ * Returns the handlers of the Kafka APIs.
+ */
   static List<ApiHandler> ofClients(
       NodeConfig config,
       NodeIdentity identity,

@@ -19,8 +19,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The HTTP port of a node, while it has one, and where clients reach that. It listens from the
- * start, but what serves it is loaded when the first client connects: most nodes never have one.
+ * The optional HTTP listener of a node, and its advertised address. The socket is bound at startup, but the HTTP server is only loaded when the first client connects, because most nodes never get one.
  */
 final class HttpListener {
 
@@ -30,7 +29,9 @@ final class HttpListener {
   private volatile @Nullable ListeningSocket socket;
   private volatile String address = "";
 
-  /** Makes the port; null before the socket is bound, and once it was made or is not wanted. */
+  /**
+ * Creates the server. Null before the socket is bound, and after the server was created or the listener was stopped.
+ */
   private @Nullable Callable<HttpPort> opening;
 
   private Optional<HttpPort> port = Optional.empty();
@@ -40,11 +41,10 @@ final class HttpListener {
   }
 
   /**
-   * Listens.
-   *
-   * @param kafkaHost by which clients reach the Kafka listeners
-   * @throws StartupException when the address cannot be listened on
-   */
+ * Binds the socket.
+ * @param kafkaHost the advertised host of the Kafka listeners
+ * @throws StartupException if the address cannot be bound
+ */
   synchronized void bind(ActorSystem<?> system, HttpNode node, String kafkaHost) {
     ListeningSocket bound = listen(config.http());
     socket = bound;
@@ -65,17 +65,14 @@ final class HttpListener {
       return config.isHttpAutomatic() ? ListeningSocket.near(wanted) : ListeningSocket.at(wanted);
     } catch (IOException failure) {
       throw StartupException.inUse(
-          "HTTP port "
-              + http
-              + " cannot be listened on: stop what uses it or choose another with --http HOST:PORT",
+          "cannot listen on HTTP port " + http + ": stop the process that uses it, or choose another with --http HOST:PORT",
           failure);
     }
   }
 
   /**
-   * A node that listens on every interface is reached by HTTP where it is by the Kafka protocol.
-   * Nodes on other machines must not send their clients to a loopback that nobody has asked for.
-   */
+ * Returns the address to advertise. A listener on all interfaces advertises the same host as the Kafka listener. The default loopback listener is not advertised if the node is reachable from other machines, because their clients could not use that address.
+ */
   private Optional<String> reachedAt(ListeningSocket bound, String kafkaHost) {
     String host = config.http().isEveryInterface() ? kafkaHost : config.http().host();
     return config.isHttpAutomatic() && !Exposure.isOfThisMachine(kafkaHost)
@@ -93,7 +90,9 @@ final class HttpListener {
     }
   }
 
-  /** What serves the socket, loaded now if it was not; empty where the node has none. */
+  /**
+ * Returns the HTTP server, and loads it if necessary. Returns empty if the node has none.
+ */
   synchronized Optional<HttpPort> port() {
     if (opening != null) {
       try {
@@ -107,26 +106,34 @@ final class HttpListener {
   }
 
   private void fail(Throwable failure) {
-    LOG.error("the HTTP port cannot be served, and is closed until the node starts again", failure);
+    LOG.error("Cannot start the HTTP server; the HTTP port stays closed until the node restarts", failure);
     stop();
   }
 
-  /** {@code HOST:PORT} by which clients reach it; empty unless they do. Any thread. */
+  /**
+ * Returns the advertised {@code HOST:PORT}, or an empty string if there is none. May be called from any thread.
+ */
   String address() {
     return address;
   }
 
-  /** Where it listens, with the port it got; empty where the node has none. */
+  /**
+ * Returns the bound address with its actual port, or empty if HTTP is disabled.
+ */
   Optional<InetSocketAddress> bound() {
     return Optional.ofNullable(socket).map(ListeningSocket::address);
   }
 
-  /** {@code http} or {@code https}. */
+  /**
+ * Returns {@code http} or {@code https}.
+ */
   String scheme() {
     return config.security().http() == null ? "http" : "https";
   }
 
-  /** Stops listening, and ends the connections. */
+  /**
+ * Closes the socket and all connections.
+ */
   synchronized void stop() {
     opening = null;
     address = "";

@@ -24,23 +24,20 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * The Kafka listeners of a node, bound, and where they are reached. They serve once their server is
- * started.
- *
- * @param settings with the ports they got
+ * The bound Kafka listeners of a node and their addresses. They serve requests once the server is started.
+ * @param settings the listener settings, with the ports that were actually bound
  */
 record KafkaListeners(ListenerSettings settings, KafkaServer server) {
 
   /**
-   * Binds them, so that their ports are known.
-   *
-   * @param values what holds on the node before anything dynamic, by Kafka's names
-   * @param apis for clients
-   * @param ofNodes for the other nodes
-   * @param guard judges who asks
-   * @param credentials of those who may log in
-   * @throws StartupException when one cannot be listened on
-   */
+ * Binds the listeners, so that their ports are known.
+ * @param values the node's effective static configuration, under Kafka's names
+ * @param apis the handlers of the Kafka APIs
+ * @param ofNodes the inter-node APIs
+ * @param guard authorizes requests
+ * @param credentials the credentials for authenticating clients
+ * @throws StartupException if a listener cannot be bound
+ */
   static KafkaListeners bind(
       NodeConfig config,
       Map<String, String> values,
@@ -72,7 +69,9 @@ record KafkaListeners(ListenerSettings settings, KafkaServer server) {
     }
   }
 
-  /** Where they are reached from this machine: first the one that is meant for clients. */
+  /**
+ * Returns the addresses of the listeners for use on this machine, starting with the client listener.
+ */
   static List<HostPort> onThisMachine(ListenerSettings settings) {
     return Stream.concat(Stream.of(settings.ofClients()), settings.all().stream())
         .distinct()
@@ -82,11 +81,10 @@ record KafkaListeners(ListenerSettings settings, KafkaServer server) {
   }
 
   /**
-   * Where the node is reached, for its registration: first by the other nodes, then by clients.
-   *
-   * @param settings with the ports that the listeners got
-   * @param clusterHost where the other nodes reach its actor system
-   */
+ * Returns the endpoints to register: first the inter-node endpoint, then those for clients.
+ * @param settings the listener settings, with the ports that were actually bound
+ * @param clusterHost the host at which other nodes reach this node's actor system
+ */
   static List<Endpoint> endpoints(ListenerSettings settings, String clusterHost) {
     KafkaListener betweenNodes = settings.betweenNodes();
     List<Endpoint> endpoints = new ArrayList<>();
@@ -106,9 +104,8 @@ record KafkaListeners(ListenerSettings settings, KafkaServer server) {
   }
 
   /**
-   * What is advertised may be a name that clients alone can resolve, or a port that a container's
-   * host forwards. Other nodes do without it where the listener is on the host that they know.
-   */
+ * Returns whether other nodes should bypass the advertised address. It may be a name that only clients can resolve, or a port that a container's host forwards, so nodes use the cluster host if the listener is bound to it.
+ */
   private static boolean isOnlyForClients(KafkaListener listener, String clusterHost) {
     return !listener.reached().host().equals(clusterHost)
         && (listener.bind().isEveryInterface() || listener.bind().host().equals(clusterHost));

@@ -7,17 +7,15 @@ import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import java.util.regex.Pattern;
 
 /**
- * The lines of the log. What is in a message may come from anybody, such as the name of a topic: so
- * line breaks and other characters that show nothing are written as escapes, and no message begins
- * a line. The name of the actor system, by which nodes know each other, is left out.
+ * Formats log lines. A message may contain untrusted input such as a topic name, so line breaks and other invisible characters are escaped, and a message can never start a new line. The name of the actor system is masked, because nodes authenticate each other with it.
  */
 final class LogLayout extends PatternLayout {
 
   private static final Pattern INVISIBLE = Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}]");
 
   /**
-   * A line of a stack trace that is no frame and no cause: the message of an exception broke it.
-   */
+ * Matches invisible characters in a stack trace, and line breaks that come from an exception message and do not start a frame or a cause.
+ */
   private static final Pattern BROKEN_TRACE =
       Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}&&[^\\t\\n]]|\\n(?!\\t|Caused by: |\\z)");
 

@@ -12,31 +12,25 @@ import java.util.Optional;
 import org.slf4j.LoggerFactory;
 
 /**
- * The process of one node; {@code bin/milena start} runs it. Exit codes: 0 stopped as asked, 1
- * cannot start, or its disks have failed, 2 wrong arguments or configuration, 5 the port or the
- * data directory is in use.
- *
- * <p>bin/milena passes {@code milena.started} and, for a daemon, {@code milena.log}, the file that
- * the output goes to. Once it serves it prints a banner and writes {@code DIR/milena.ready}, see
- * {@link OwnFiles}.
+ * The entry point of a node process, which {@code bin/milena start} runs. The exit code is 0 after a requested shutdown, 1 if the node cannot start or its disks have failed, 2 for invalid arguments or configuration, and 5 if a port or the data directory is in use.
+ * <p>{@code bin/milena} passes the system property {@code milena.started} and, for a daemon, {@code milena.log}, which names the output file. When the node is ready, it prints a banner and writes {@code DIR/milena.ready} (see {@link OwnFiles}).
  */
 public final class Main {
 
   private Main() {}
 
   /**
-   * Starts a node with the given arguments and returns once it serves; the process goes on until it
-   * is stopped.
-   */
+ * Starts a node with the given arguments and returns when it is ready. The process keeps running until it is stopped.
+ */
   public static void main(String[] arguments) {
     long startNanos = System.nanoTime();
     ProcessLocale.useEnglish();
     NodeLogging.use();
     OsError.preload();
-    // Names of nodes that are just being made are looked up again after a second, not after ten.
+    // Retry failed DNS lookups after one second instead of ten: other nodes may just be starting.
     Security.setProperty("networkaddress.cache.negative.ttl", "1");
-    // Kafka's code hands a key in PEM to the JDK by a key store, which encrypts and decrypts it in
-    // 10,000 rounds. These protect nothing: it stays in memory, and a node writes no key store.
+    // Kafka passes a PEM key to the JDK through a key store, which encrypts and decrypts it with
+    // 10,000 iterations. That protects nothing here, because the key store never leaves memory.
     Security.setProperty("keystore.pkcs12.keyPbeIterationCount", "1");
     OwnFiles files = OwnFiles.of(arguments);
     Node node;
@@ -48,7 +42,7 @@ public final class Main {
       node = Node.start(config);
     } catch (RuntimeException | Error failure) {
       StartupException said = StartupException.of(failure);
-      LoggerFactory.getLogger(Main.class).debug("the start failed", failure);
+      LoggerFactory.getLogger(Main.class).debug("Startup failed", failure);
       System.err.println("milena: " + said.getMessage());
       files.remove();
       System.exit(said.exitCode());
@@ -86,14 +80,13 @@ public final class Main {
   }
 
   private static void end(Node node, String reason) {
-    System.err.println("milena: node " + node.nodeId() + " ends: " + reason);
+    System.err.println("milena: node " + node.nodeId() + " is exiting: " + reason);
     System.exit(1);
   }
 
   /**
-   * Since bin/milena ran the JVM, which says when in {@code milena.started} (milliseconds since
-   * 1970); what it did before, such as building, does not count. Else since {@code mainNanos}.
-   */
+ * Returns the time since {@code bin/milena} launched the JVM ({@code milena.started}, in milliseconds since the epoch), which excludes earlier steps such as building. Without that property, returns the time since {@code mainNanos}.
+ */
   private static long millisSinceStart(long mainNanos) {
     String started = System.getProperty("milena.started", "");
     return started.matches("\\d{1,18}")

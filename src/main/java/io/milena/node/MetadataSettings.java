@@ -11,27 +11,30 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.function.Supplier;
 
-/** The settings of a node's member of the metadata group. */
+/**
+ * Builds the settings of a node's member of the metadata quorum.
+ */
 final class MetadataSettings {
 
   private static final Duration SUBMIT_TIMEOUT = Duration.ofSeconds(30);
 
-  /** One tick of Raft: elections after 18 to 36 of silence. */
+  /**
+ * The Raft tick. An election starts after 18 to 36 ticks without contact with a leader.
+ */
   private static final Duration TICK_INTERVAL = Duration.ofMillis(50);
 
   /**
-   * A node without contact for this many silence timeouts has long been replaced. With fewer, all
-   * leaders would stop while a silent metadata leader is replaced.
-   */
+ * A node that has had no contact for this many silence timeouts has long been replaced. With a smaller value, all partition leaders would stop while an unresponsive metadata leader is replaced.
+ */
   private static final int CUT_OFF_SILENCES = 2;
 
   private MetadataSettings() {}
 
   /**
-   * @param staticConfig of the node, under Kafka's names
-   * @param signsOfLife of other nodes, by what else they say to this one
-   * @param loadBySet the load of each replica set
-   */
+ * @param staticConfig the node's static configuration, under Kafka's names
+ * @param signsOfLife tracks other traffic from other nodes as evidence that they are alive
+ * @param loadBySet supplies the load of each replica set
+ */
   static MetadataGroupSettings of(
       NodeConfig config,
       Belonging belonging,
@@ -55,9 +58,11 @@ final class MetadataSettings {
         "");
   }
 
-  /** Without word of the metadata leader for so long a node takes itself for cut off. */
+  /**
+ * Returns how long a node may be without contact with the metadata leader before it considers itself partitioned from the cluster.
+ */
   static Duration cutOffTime(NodeConfig config) {
-    // Not multipliedBy: it has BigDecimal compute its tables, which takes a twentieth of a start.
+    // Avoids multipliedBy, which initializes BigDecimal and costs a twentieth of the startup time.
     return Duration.ofNanos(config.cluster().silenceTimeout().toNanos() * CUT_OFF_SILENCES);
   }
 }

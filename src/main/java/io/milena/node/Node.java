@@ -39,9 +39,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One running node: an actor system that is a member of a cluster, the metadata group, the
- * partition replicas, the group coordinator and the Kafka listeners. {@link NodeStarter} puts it
- * together.
+ * A running node. It consists of an actor system that is a cluster member, a member of the metadata quorum, the partition replicas, the group coordinator and the Kafka listeners. {@link NodeStarter} assembles it.
  */
 public final class Node {
 
@@ -53,17 +51,16 @@ public final class Node {
   private static final Duration RESTART_INTERVAL = Duration.ofSeconds(2);
 
   /**
-   * What one life of a node consists of.
-   *
-   * @param self the node and this life of it
-   * @param nodeEpoch of its registration
-   * @param apis that clients may ask
-   * @param listeners for the Kafka protocol, with the ports they got
-   * @param clusterAddress where the other nodes reach it, with the port it got
-   * @param threads to end last
-   * @param givenUp completes with the reason once the cluster has given this life up
-   * @param disksFailed completes with the reason once what the node needs cannot be used any more
-   */
+ * The components of one incarnation of a node.
+ * @param self the node ID and incarnation ID
+ * @param nodeEpoch the epoch of its registration
+ * @param apis the handlers of the Kafka APIs
+ * @param listeners the Kafka listeners, with the ports that were actually bound
+ * @param clusterAddress the address at which other nodes reach it, with the port that was actually bound
+ * @param threads the thread pools, which must be shut down last
+ * @param givenUp completes with the reason when the cluster has removed this incarnation
+ * @param disksFailed completes with the reason when storage that the node depends on has failed
+ */
   record Parts(
       MemberIdentity self,
       long nodeEpoch,
@@ -90,13 +87,17 @@ public final class Node {
   private final NodeConfig config;
   private final DataDirectory data;
 
-  /** Held while the node starts anew or stops. */
+  /**
+ * Held while the node restarts or stops.
+ */
   private final Object lives = new Object();
 
   private final CompletableFuture<String> failed = new CompletableFuture<>();
   private volatile Parts parts;
 
-  /** Whether there is one: not while the node starts anew. Guarded by {@link #lives}. */
+  /**
+ * Whether an incarnation is running; false during a restart. Guarded by {@link #lives}.
+ */
   private boolean isAlive = true;
 
   private volatile boolean stopped;
@@ -105,15 +106,14 @@ public final class Node {
   private Node(NodeConfig config, DataDirectory data, Parts parts) {
     this.data = data;
     this.parts = parts;
-    // Clients and nodes find it where it was, whatever the configuration left open.
+    // Pin ports that were assigned dynamically, so that the node keeps its addresses on a restart.
     this.config = config.at(parts.listeners(), parts.clusterAddress());
   }
 
   /**
-   * Starts a node and returns once it serves.
-   *
-   * @throws StartupException when it cannot, with what is wrong and what to do
-   */
+ * Starts a node and returns when it is ready to serve requests.
+ * @throws StartupException if it cannot start; the message names the problem and the remedy
+ */
   public static Node start(NodeConfig config) {
     DataLocation.checkOwnership(config.dataDirectory(), config.kafka());
     SettingsCheck.check(config);
@@ -136,34 +136,43 @@ public final class Node {
     }
   }
 
-  /** Only for a node that was unregistered does another directory get its id. */
+  /**
+ * Reports that the node was unregistered, which is the only way for its ID to pass to another data directory.
+ */
   private static StartupException unregistered(DataDirectory data, NodeIdTakenException taken) {
     return StartupException.wrongConfiguration(
         "the node of data directory "
             + data.root()
-            + " was unregistered, and another has its id now: start with an empty --data directory"
-            + " and --join; what this one holds is of no use to the cluster any more ("
+            + " was unregistered, and its ID now belongs to another node: start with an empty --data" + " directory and --join; the cluster can no longer use the data in this one ("
             + taken.getMessage()
             + ")",
         taken);
   }
 
-  /** Where clients on this machine reach the Kafka listeners, first the one that is for clients. */
+  /**
+ * Returns the addresses of the Kafka listeners for use on this machine, starting with the client listener.
+ */
   public List<HostPort> kafkaAddresses() {
     return KafkaListeners.onThisMachine(parts.listeners());
   }
 
-  /** Whether the node has set up itself how clients log in. */
+  /**
+ * Returns whether the node manages its own TLS and authentication ({@code milena.secure}).
+ */
   boolean isSecured() {
     return config.isSecured();
   }
 
-  /** Whether clients need more than the address of the first of them. */
+  /**
+ * Returns whether the client listener uses TLS or SASL, so that clients need more than its address.
+ */
   boolean isEncrypted() {
     return parts.listeners().ofClients().protocol() != SecurityProtocol.PLAINTEXT;
   }
 
-  /** Where HTTP is served, if it is. */
+  /**
+ * Returns the {@code HOST:PORT} of the HTTP listener, or empty if HTTP is disabled.
+ */
   public Optional<String> httpAddress() {
     return parts
         .http()
@@ -171,45 +180,52 @@ public final class Node {
         .map(address -> new HostPort(address.getHostString(), address.getPort()).toString());
   }
 
-  /** The same as the beginning of a URL. */
+  /**
+ * Returns the base URL of the HTTP listener, or empty if HTTP is disabled.
+ */
   public Optional<String> httpUrl() {
     return httpAddress().map(at -> parts.http().scheme() + "://" + at);
   }
 
-  /** What the HTTP port serves, each as {@code METHOD /path}; nothing without one. */
+  /**
+ * Returns the HTTP endpoints, each as {@code METHOD /path}. The list is empty if HTTP is disabled.
+ */
   public List<String> httpEndpoints() {
     return parts.http().port().map(HttpPort::served).orElse(List.of());
   }
 
-  /** This node's id. */
-  public int nodeId() {
+    public int nodeId() {
     return parts.self().nodeId();
   }
 
-  /** The data directory. */
-  public Path dataDirectory() {
+    public Path dataDirectory() {
     return data.root();
   }
 
-  /** Identifies this life of the node: another once it has started anew. */
+  /**
+ * Returns the incarnation ID, which changes whenever the node restarts.
+ */
   Uuid incarnation() {
     return parts.self().incarnation();
   }
 
-  /** This node's member of the metadata group. */
+  /**
+ * Returns this node's member of the metadata quorum.
+ */
   MetadataMember metadata() {
     return parts.metadata();
   }
 
-  /** Every API that it serves to clients. */
+  /**
+ * Returns the handlers of all Kafka APIs that the node serves.
+ */
   List<ApiHandler> apis() {
     return parts.apis();
   }
 
   /**
-   * Completes with the reason, for people, once the node is of no use any more and should be
-   * stopped: its metadata, or every log directory, is on a disk that failed.
-   */
+ * Returns a stage that completes with a human-readable reason when the node can no longer work and should be stopped, because its metadata journal or all of its log directories have failed.
+ */
   public CompletionStage<String> failed() {
     return failed.minimalCompletionStage();
   }
@@ -221,7 +237,7 @@ public final class Node {
             .givenUp()
             .thenAccept(reason -> {
               if (!stopped) {
-                // The process lives by it while there is no actor system.
+                // This non-daemon thread keeps the process alive while there is no actor system.
                 restarting =
                     Thread.ofPlatform()
                         .daemon(false)
@@ -232,22 +248,21 @@ public final class Node {
   }
 
   /**
-   * The cluster goes on without this life of the node: ends it, and begins another on the same
-   * directory and ports, which catches up before it serves.
-   */
+ * Restarts the node after the cluster has removed its current incarnation. The new incarnation uses the same directory and ports, and catches up before it serves requests.
+ */
   private void startAnew(String reason) {
     synchronized (lives) {
       if (stopped) {
         return;
       }
-      LOG.warn("Node {} starts anew: {}", parts.self().nodeId(), reason);
+      LOG.warn("Node {} is restarting: {}", parts.self().nodeId(), reason);
       isAlive = false;
       abandon(parts);
       while (!stopped) {
         try {
           parts = NodeStarter.start(config, data);
           isAlive = true;
-          LOG.info("Node {} serves again", parts.self().nodeId());
+          LOG.info("Node {} has restarted and is serving requests", parts.self().nodeId());
           watchOverLife();
           return;
         } catch (DisksFailedException failure) {
@@ -258,7 +273,7 @@ public final class Node {
             return;
           }
           LOG.warn(
-              "Node {} cannot start anew yet, and tries again in {} s: {}",
+              "Node {} failed to restart, and retries in {} s: {}",
               parts.self().nodeId(),
               RESTART_INTERVAL.toSeconds(),
               String.valueOf(failure.getMessage()));
@@ -276,25 +291,26 @@ public final class Node {
     }
   }
 
-  /** Ends a life that nobody in the cluster waits for: nothing is handed over. */
+  /**
+ * Stops an incarnation that the cluster has already removed, without a controlled shutdown.
+ */
   private static void abandon(Parts life) {
     life.watch().close();
     life.replication().close();
     life.peers().close();
     life.schemas().close();
     life.http().stop();
-    await(life.server().stop(0), "closing connections");
-    life.replicas().close((closed, of) -> LOG.debug("closed {} of {} logs", closed, of));
+    await(life.server().stop(0), "Closing connections");
+    life.replicas().close((closed, of) -> LOG.debug("Closed {} of {} logs", closed, of));
     life.system().terminate();
-    await(life.system().getWhenTerminated(), "stopping actors");
+    await(life.system().getWhenTerminated(), "Stopping actors");
     life.plugins().close();
     life.threads().shutdown();
   }
 
   /**
-   * Stops cleanly: hands what it leads over to other nodes, answers what was asked, closes every
-   * log, leaves the cluster. Does nothing the second time.
-   */
+ * Shuts the node down cleanly: hands its leaderships over to other nodes, leaves the cluster, completes requests in flight and closes all logs. Further calls have no effect.
+ */
   public void stop() {
     if (stopped) {
       return;
@@ -319,10 +335,10 @@ public final class Node {
     life.replication().close();
     life.peers().close();
     life.schemas().close();
-    await(life.server().stop(DRAIN_TIMEOUT_MS), "closing connections");
-    life.replicas().close((closed, of) -> LOG.debug("closed {} of {} logs", closed, of));
+    await(life.server().stop(DRAIN_TIMEOUT_MS), "Closing connections");
+    life.replicas().close((closed, of) -> LOG.debug("Closed {} of {} logs", closed, of));
     life.system().terminate();
-    await(life.system().getWhenTerminated(), "stopping actors");
+    await(life.system().getWhenTerminated(), "Stopping actors");
     life.plugins().close();
     life.threads().shutdown();
   }
@@ -333,7 +349,7 @@ public final class Node {
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
     } catch (TimeoutException late) {
-      LOG.warn("{} took longer than {} s; going on without it", doing, STOP_TIMEOUT.toSeconds());
+      LOG.warn("{} took longer than {} s; continuing the shutdown", doing, STOP_TIMEOUT.toSeconds());
     } catch (ExecutionException failure) {
       LOG.warn("{} failed: {}", doing, String.valueOf(failure.getCause()));
     }

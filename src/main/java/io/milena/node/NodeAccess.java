@@ -29,23 +29,25 @@ import java.util.concurrent.Executor;
 import org.apache.kafka.common.Endpoint;
 
 /**
- * Who gets into a node, and what they may do there: the same at its Kafka listeners and by HTTP.
- *
- * @param credentials by which users log in
- * @param tokens of delegation, among them those by which nodes join
+ * The authentication and authorization components of a node, which its Kafka listeners and its HTTP listener share.
+ * @param credentials the credentials for authenticating users
+ * @param tokens the settings of delegation tokens, which include join tokens
  */
 record NodeAccess(Guard guard, Credentials credentials, TokenHandlers.Settings tokens) {
-  /** How often files of certificates are looked at, where there are any. */
+  /**
+ * How often certificate files are checked for changes.
+ */
   private static final Duration CERTIFICATE_INTERVAL = Duration.ofSeconds(10);
 
-  /** How often a secured node looks whether its own are due: months before they expire. */
+  /**
+ * How often a secured node checks whether its own certificates need renewal, which is due months before they expire.
+ */
   private static final Duration RENEWAL_INTERVAL = Duration.ofDays(1);
 
   /**
-   * Follows the users, ACLs and quotas of the metadata from now on.
-   *
-   * @param values of the node's settings
-   */
+ * Creates the components, which then follow the users, ACLs and quotas in the metadata.
+ * @param values the node's effective static configuration
+ */
   static NodeAccess of(
       NodeConfig config,
       Map<String, String> values,
@@ -88,8 +90,8 @@ record NodeAccess(Guard guard, Credentials credentials, TokenHandlers.Settings t
   }
 
   /**
-   * What a node asks that is to join. It is told the cluster's secret, unless that is configured.
-   */
+ * Returns the APIs that a joining node calls. They give it the cluster secret, unless the secret is set in the configuration.
+ */
   List<PrivateApi> apisOfNewcomers(
       NodeConfig config, MetadataService metadata, Clock clock, Executor io) {
     String secret = config.cluster().secret().isPresent() ? "" : guard.secret().text();
@@ -108,7 +110,9 @@ record NodeAccess(Guard guard, Credentials credentials, TokenHandlers.Settings t
             io));
   }
 
-  /** Takes over certificates whose files change, and renews those that a secured node has made. */
+  /**
+ * Schedules the reloading of changed certificate files, and the renewal of certificates that a secured node has issued.
+ */
   static void watchCertificates(NodeConfig config, ActorSystem<Void> system, Executor io) {
     if (config.security().hasCertificates()) {
       repeat(system, CERTIFICATE_INTERVAL, () -> io.execute(config.security()::renew));

@@ -16,18 +16,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logging of a node process: to standard output, one line an event, quiet when all is well. Set up
- * in code because looking for a configuration file means opening every jar, which with reading it
- * costs a tenth of a start; {@code -Dlogback.configurationFile=FILE} replaces it, {@code
- * -Dmilena.debug=true} (start --debug) says more.
+ * Configures logging for a node process: one line per event on standard output, and little output in normal operation. The configuration is in code because searching every jar for a configuration file and parsing it costs a tenth of the startup time. {@code -Dlogback.configurationFile=FILE} replaces it, and {@code -Dmilena.debug=true} ({@code start --debug}) enables debug logging.
  */
 public final class NodeLogging extends LogbackServiceProvider {
 
-  /** Makes this the logging of the process; to be called before anything asks for a logger. */
+  /**
+ * Installs this logging provider. Must be called before the first logger is created.
+ */
   static void use() {
     if (System.getProperty("logback.configurationFile") == null) {
       System.setProperty("slf4j.provider", NodeLogging.class.getName());
-      System.setProperty("slf4j.internal.verbosity", "WARN"); // else it prints which one it takes
+      System.setProperty("slf4j.internal.verbosity", "WARN"); // suppresses the provider notice
     }
   }
 
@@ -73,23 +72,22 @@ public final class NodeLogging extends LogbackServiceProvider {
     context
         .getLogger("io.milena")
         .setLevel(Boolean.getBoolean("milena.debug") ? Level.DEBUG : Level.INFO);
-    // Who was refused what, and who has changed what.
+    // Authorization failures and the audit log.
     context.getLogger("milena").setLevel(Level.INFO);
     context.getLogger("org.apache.kafka").setLevel(Level.ERROR);
-    // What is wrong with a JSON Schema is told to the client that uses it.
+    // Errors in a JSON Schema are reported to the client that uses it.
     context.getLogger("com.networknt").setLevel(Level.OFF);
-    // What is wrong with certificates is said in one line, by who asked for them.
+    // Certificate problems are reported in a single line by the code that loads the certificates.
     context.getLogger("org.apache.kafka.common.security.ssl").setLevel(Level.OFF);
-    // Lines about nodes that are stopped or slow, every second or two; the metadata leader says it.
+    // These log about stopped or slow nodes every second or two. The metadata leader reports those.
     context.getLogger("akka.stream.Materializer").setLevel(Level.ERROR);
     context.getLogger("akka.remote.PhiAccrualFailureDetector").setLevel(Level.ERROR);
     context.start();
   }
 
   /**
-   * Akka HTTP warns of each stream of records that is answered while it comes, as it is meant to
-   * be.
-   */
+ * Suppresses Akka HTTP's warning about a response that starts before the request has ended, which is intended for streams of records.
+ */
   private static final class EarlyAnswers extends Filter<ILoggingEvent> {
     @Override
     public FilterReply decide(ILoggingEvent event) {
@@ -100,7 +98,9 @@ public final class NodeLogging extends LogbackServiceProvider {
     }
   }
 
-  /** The level in force of each logger there is, by name; the one above all is called root. */
+  /**
+ * Returns the effective level of every logger by name. The root logger is named {@code root}.
+ */
   static Map<String, String> levels() {
     Map<String, String> levels = new TreeMap<>();
     if (LoggerFactory.getILoggerFactory() instanceof LoggerContext context) {

@@ -95,9 +95,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Puts a node together, in the order in which the parts need each other: actor system and cluster
- * membership, metadata group, replicas, coordinator, listeners (bound, so that their ports are
- * known), registration, recovery of every log, and only then the listeners begin to serve.
+ * Starts the components of a node in dependency order: actor system and cluster membership, metadata quorum, replicas, coordinators, listeners (bound, so that their ports are known), registration, and recovery of all logs. Only then do the listeners begin to serve requests.
  */
 final class NodeStarter {
 
@@ -115,7 +113,9 @@ final class NodeStarter {
   private final MemberIdentity self;
   private final NodeIdentity identity;
 
-  /** What holds on this node where nothing dynamic is set. */
+  /**
+ * The effective configuration of this node without dynamic overrides.
+ */
   private final Map<String, String> fixedValues;
 
   private final NodeThreads threads;
@@ -124,7 +124,9 @@ final class NodeStarter {
   private final SignsOfLife signsOfLife = new SignsOfLife();
   private final AtomicBoolean ready = new AtomicBoolean();
 
-  /** Completes with the reason, for people, once this node cannot use what it has on disk. */
+  /**
+ * Completes with a human-readable reason when this node can no longer use its storage.
+ */
   private final CompletableFuture<String> disksFailed = new CompletableFuture<>();
 
   private NodeStarter(NodeConfig config, DataDirectory data, Belonging belonging) {
@@ -144,10 +146,9 @@ final class NodeStarter {
   }
 
   /**
-   * Starts a node, whose settings have been checked, and returns once it serves.
-   *
-   * @throws StartupException when it cannot
-   */
+ * Starts a node whose settings have been validated, and returns when it is ready.
+ * @throws StartupException if it cannot start
+ */
   static Node.Parts start(NodeConfig config, DataDirectory data) {
     Belonging belonging = Belonging.of(config, data);
     Securing.prepare(config, belonging.clusterId().toString(), !belonging.hasOthers());
@@ -179,7 +180,7 @@ final class NodeStarter {
       }
       starting.end();
       plugins.close();
-      // The directory may be given to another node only once nothing here writes to it any more.
+      // Everything must stop writing to the directory before another node may use it.
       threads.shutdownNow();
       system.terminate();
       try {
@@ -190,7 +191,7 @@ final class NodeStarter {
       } catch (InterruptedException interrupted) {
         Thread.currentThread().interrupt();
       } catch (ExecutionException | TimeoutException late) {
-        LOG.warn("the actor system did not stop in time: {}", late.toString());
+        LOG.warn("The actor system did not stop in time: {}", late.toString());
       }
       throw reason;
     }
@@ -202,25 +203,25 @@ final class NodeStarter {
           Behaviors.empty(), belonging.secret().systemName(), AkkaSettings.of(config, data, self));
     } catch (RemoteTransportException failure) {
       throw StartupException.inUse(
-          "cluster port "
-              + config.cluster().address()
-              + " cannot be listened on ("
-              + failure.getMessage()
-              + "): stop what uses it, or choose another with milena.cluster.port",
+          "cannot listen on cluster port " + config.cluster().address() + " (" + failure.getMessage() + "): stop the process that uses it, or choose another with milena.cluster.port",
           failure);
     }
   }
 
-  /** Its registration would have the other nodes drop the one that runs. */
+  /**
+ * Fails if this node is already running elsewhere. Registering a copy would make the cluster drop the running node.
+ */
   private void refuseCopy(ClusterAddress address, ActorSystem<Void> system) {
     if (SameNode.runsAt(address, nodeId, system)) {
       throw StartupException.inUse(
-          "node %d runs already, at %s: data directory %s is a copy of its own, or from before that node was unregistered. To go on with this copy, stop that node first; if the cluster has moved, correct milena.cluster.join, which still names its old addresses; to add a node, start with an empty --data directory and --join; to run a copy of the whole cluster beside it, start all nodes of the copy with -o %s=%s"
+          "node %d is already running at %s: data directory %s is a copy of that node's directory, or dates from before the node was unregistered. To use this copy, stop that node first. If the cluster has moved, update the old addresses in milena.cluster.join. To add a node, start with an empty --data directory and --join. To run a copy of the whole cluster alongside the original, start all nodes of the copy with -o %s=%s"
               .formatted(nodeId, address, data.root(), ClusterSettings.COPY, suggestedCopy()));
     }
   }
 
-  /** The same at every node, as one is suggested by each. */
+  /**
+ * Derives a cluster ID to suggest for a copy. It is deterministic, so that all nodes suggest the same one.
+ */
   private Uuid suggestedCopy() {
     Uuid id = belonging.clusterId();
     return new Uuid(id.getMostSignificantBits(), id.getLeastSignificantBits() + 1);
@@ -231,7 +232,7 @@ final class NodeStarter {
   }
 
   private Node.Parts start(ActorSystem<Void> system) {
-    // A node that is alone need not ask anybody, and has its cluster while it does the rest.
+    // A single node joins itself at once, so that the cluster forms while the rest starts.
     if (isAlone()) {
       Cluster cluster = Cluster.get(system);
       cluster.manager().tell(Join.create(cluster.selfMember().address()));
@@ -327,7 +328,7 @@ final class NodeStarter {
           disksFailed);
     } catch (RuntimeException failure) {
       watch.close();
-      http.stop(); // else its port is taken when the node tries again
+      http.stop(); // frees the port for the next attempt
       services.replication().close();
       services.transactions().peers().close();
       services.schemas().close();
@@ -401,7 +402,7 @@ final class NodeStarter {
       Registration registration,
       RollCall rollCall,
       KafkaListeners kafka) {
-    // An id that this node has chosen another may have chosen, too; and then it knows the others.
+    // A node that chose its own ID may share it with another node, and it already knows its peers.
     if (!belonging.isIdChosen()) {
       rollCall.begin();
     }
@@ -418,7 +419,7 @@ final class NodeStarter {
     LogRecovery.run(services.replicas(), data, starting);
     threads.onLogsRecovered();
     services.producerIds().exclude(services.replicas().unallocatedProducerIds());
-    // Not before: what a group appends must find the mark of the last clean stop removed.
+    // Coordinators must not append until the clean shutdown marker has been removed.
     spawn(system, services.groups().behavior(), "groups");
     spawn(system, services.transactions().coordinator().behavior(), "transactions");
     services.registration().unfence();
@@ -436,7 +437,9 @@ final class NodeStarter {
                 system.executionContext());
   }
 
-  /** Completes with the reason once the cluster has given this life of the node up. */
+  /**
+ * Returns a future that completes with the reason when the cluster has removed this incarnation.
+ */
   private CompletableFuture<String> watchSelf(ActorSystem<Void> system, Services services) {
     CompletableFuture<String> givenUp = SelfWatch.start(system, self, services.metadata());
     LostContact.watch(
@@ -510,8 +513,7 @@ final class NodeStarter {
             .allFailed()
             .thenAccept(_ ->
                 disksFailed.complete(
-                    "none of its log directories can be used any more: repair the disks, then start"
-                        + " it again"));
+                    "all of its log directories have failed: repair the disks, then restart the node"));
   }
 
   private MetadataMember metadata(ActorSystem<Void> system) {

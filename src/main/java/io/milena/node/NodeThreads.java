@@ -7,23 +7,21 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * The threads on which one life of a node works with its disks. They start with their first task.
- * Further tasks wait; there are at most a few for each partition, as none waits for two things of
- * one kind.
- *
- * @param io for what nobody waits for: checkpoints, flushes, the removal of files. A disk that
- *     stands still may hold up this work for the others too
- * @param openers open and recover logs
- * @param flushers flush logs in fsync mode
+ * The thread pools for the disk operations of one incarnation of a node. Threads start on demand, and excess tasks are queued. The queues hold at most a few tasks per partition, because a partition never has two pending tasks of the same kind.
+ * @param io runs background work: checkpoints, flushes and file deletion. A stalled disk may delay this work for the other disks too
+ * @param openers opens and recovers logs
+ * @param flushers flushes logs in fsync mode
  */
 record NodeThreads(ExecutorService io, ElasticExecutor openers, ExecutorService flushers) {
 
-  /** That work with disks side by side, on each of the two kinds of work. */
+  /**
+ * The number of threads in each of the I/O and flush pools.
+ */
   private static final int DISK_THREADS = 16;
 
   /**
-   * @param openers how many logs are opened at a time
-   */
+ * @param openers the number of logs to open concurrently
+ */
   static NodeThreads of(int openers) {
     ElasticExecutor opening =
         new ElasticExecutor(
@@ -43,8 +41,8 @@ record NodeThreads(ExecutorService io, ElasticExecutor openers, ExecutorService 
   }
 
   /**
-   * Threads that carry the replica actors they tell of a flush: one hand-over less in fsync mode.
-   */
+ * Returns a factory of carrier threads, which run the replica actors that they notify of a flush. This saves a thread handoff in fsync mode.
+ */
   private static ThreadFactory carriers(String name) {
     AtomicInteger number = new AtomicInteger();
     return task -> {
@@ -54,19 +52,25 @@ record NodeThreads(ExecutorService io, ElasticExecutor openers, ExecutorService 
     };
   }
 
-  /** Opens another number of logs at a time from now on. */
+  /**
+ * Changes the number of logs that are opened concurrently.
+ */
   void resizeOpeners(int threads) {
     openers.resize(threads);
   }
 
-  /** Ends them once they have done what they were given. Returns at once. */
+  /**
+ * Shuts the pools down after their queued tasks. Does not block.
+ */
   void shutdown() {
     io.shutdown();
     flushers.shutdown();
     openers.shutdown();
   }
 
-  /** Interrupts what they do, and ends them. Returns at once. */
+  /**
+ * Shuts the pools down and interrupts running tasks. Does not block.
+ */
   void shutdownNow() {
     io.shutdownNow();
     flushers.shutdownNow();

@@ -8,9 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * The files by which a node's process is found in its data directory: {@code milena.pid}, which
- * bin/milena writes before it becomes the node, and {@code milena.ready}, a {@code key=value} a
- * line (pid and addresses), once it serves. Both go with the process.
+ * The files in the data directory through which scripts find a node's process. {@code bin/milena} writes {@code milena.pid} before it executes the JVM. The node writes {@code milena.ready}, with its PID and addresses as {@code key=value} lines, when it is ready. Both are deleted when the process exits.
  */
 final class OwnFiles {
 
@@ -19,7 +17,9 @@ final class OwnFiles {
 
   private final Path directory;
 
-  /** Whether bin/milena has made the data directory for this start. */
+  /**
+ * Whether {@code bin/milena} created the data directory for this start.
+ */
   private final boolean isDirectoryNew;
 
   private OwnFiles(Path directory, boolean isDirectoryNew) {
@@ -27,7 +27,9 @@ final class OwnFiles {
     this.isDirectoryNew = isDirectoryNew;
   }
 
-  /** Of the node with these arguments, which need not make sense otherwise. */
+  /**
+ * Returns the files for the given command line, which need not be valid otherwise.
+ */
   static OwnFiles of(String[] arguments) {
     String data = "data";
     for (int i = 0; i + 1 < arguments.length; i++) {
@@ -36,7 +38,9 @@ final class OwnFiles {
     return new OwnFiles(Path.of(data), Boolean.getBoolean("milena.data.new"));
   }
 
-  /** The node serves. */
+  /**
+ * Writes {@code milena.ready}.
+ */
   void writeReady(Node node) throws IOException {
     StringBuilder text = new StringBuilder();
     text.append("pid=").append(ProcessHandle.current().pid()).append('\n');
@@ -46,7 +50,9 @@ final class OwnFiles {
     AtomicFileWriter.writeWithoutSync(directory.resolve(READY), text.toString());
   }
 
-  /** The process ends. Of a directory that was made for it in vain nothing is left. */
+  /**
+ * Deletes the files when the process exits, and also the data directory if it was created for this start and is still empty.
+ */
   void remove() {
     try {
       if (isOwn(READY, "pid=")) {
@@ -63,13 +69,15 @@ final class OwnFiles {
         Files.deleteIfExists(directory);
       }
     } catch (DirectoryNotEmptyException used) {
-      // It has a log, or what the node has written: that stays.
+      // The directory contains a log file or data, so it is retained.
     } catch (IOException ignored) {
-      // The files only help scripts that look for this node, and it is on its way out.
+      // The files only help scripts find this node, which is exiting anyway.
     }
   }
 
-  /** Whether the first line names this process: a later one may have begun here already. */
+  /**
+ * Returns whether the first line of a file names this process. A newer process may already have started in this directory.
+ */
   private boolean isOwn(String name, String prefix) throws IOException {
     Path file = directory.resolve(name);
     if (!Files.isRegularFile(file)) {

@@ -19,26 +19,27 @@ import java.util.Map;
 import java.util.OptionalInt;
 
 /**
- * Looks before anything else happens whether a node can listen where it is to: on all of its
- * addresses, so that whoever starts a second node on a machine hears of all of them at once. What
- * takes a port between this and the listeners' own start is refused there.
+ * Checks at the beginning of startup that the node can bind all of its addresses, so that a user who starts a second node on a machine sees all conflicts at once. A port that is taken after this check causes an error when its listener starts.
  */
 final class PortCheck {
 
-  /** How many ports further a free one is looked for, to be suggested. */
+  /**
+ * The number of subsequent ports that are searched for a free one to suggest.
+ */
   private static final int SUGGESTIONS_MAX = 200;
 
   /**
-   * An address that cannot be listened on.
-   *
-   * @param line for people: which, for what, why, and what sets it
-   */
+ * An address that cannot be bound.
+ * @param line a message with the address, its purpose, the cause and the setting that controls it
+ */
   private record Refused(String line, boolean isInUse, BindException cause) {}
 
   private final NodeConfig config;
   private final List<Refused> refused = new ArrayList<>();
 
-  /** The node's own addresses looked at so far, by what they are for. */
+  /**
+ * The addresses checked so far, with the purpose of each.
+ */
   private final Map<HostPort, String> purposes = new LinkedHashMap<>();
 
   private PortCheck(NodeConfig config) {
@@ -46,11 +47,9 @@ final class PortCheck {
   }
 
   /**
-   * Tries every address.
-   *
-   * @throws StartupException that names those that cannot be listened on, what sets them, and
-   *     others that are free
-   */
+ * Tries to bind every address.
+ * @throws StartupException if any cannot be bound; the message lists them with their settings, and suggests free ports
+ */
   static void run(NodeConfig config) {
     new PortCheck(config).run();
   }
@@ -74,10 +73,10 @@ final class PortCheck {
     text.append(refused.size() == 1 ? "this address:" : "these addresses:");
     refused.forEach(each -> text.append("\n  ").append(each.line()));
     if (refused.stream().noneMatch(Refused::isInUse)) {
-      text.append("\nName addresses of this machine that this user may listen on.");
+      text.append("\nSpecify addresses of this machine that this user is allowed to listen on.");
       throw StartupException.wrongConfiguration(text.toString(), refused.getFirst().cause());
     }
-    text.append("\nStop what uses them, or start with others")
+    text.append("\nStop the processes that use them, or choose other addresses")
         .append(suggestion().isEmpty() ? "." : ", such as: " + suggestion());
     throw StartupException.inUse(text.toString(), refused.getFirst().cause());
   }
@@ -99,20 +98,22 @@ final class PortCheck {
           new Refused(
               "%s for %s is %s; set by %s"
                   .formatted(
-                      where, purpose, isInUse ? "in use" : "not possible (" + reason + ")", setBy),
+                      where, purpose, isInUse ? "in use" : "unavailable (" + reason + ")", setBy),
               isInUse,
               failure));
     }
   }
 
-  /** Two of its own parts cannot have one port either. */
+  /**
+ * Fails if another listener of this node is configured with the same port.
+ */
   private void refuseOwn(HostPort address) throws BindException {
     for (Map.Entry<HostPort, String> own : purposes.entrySet()) {
       HostPort other = own.getKey();
       boolean isSameHost =
           other.host().equals(address.host()) || other.host().isEmpty() || address.host().isEmpty();
       if (address.port() != 0 && other.port() == address.port() && isSameHost) {
-        throw new BindException("the node itself listens there for " + own.getValue());
+        throw new BindException("this node already uses it for " + own.getValue());
       }
     }
   }
@@ -138,7 +139,9 @@ final class PortCheck {
     }
   }
 
-  /** Options with which it would work; empty where there are several listeners, or none is free. */
+  /**
+ * Returns command-line options with free ports, or an empty string if there are several listeners or no port is free.
+ */
   private String suggestion() {
     if (config.listeners().all().size() != 1) {
       return "";
@@ -170,7 +173,9 @@ final class PortCheck {
     return address.host().isEmpty() ? "0.0.0.0" : address.host();
   }
 
-  /** The address' own port if it can be had, else one of those that follow it. */
+  /**
+ * Returns the first free port, starting at the port of the address.
+ */
   private static OptionalInt firstFree(HostPort address, java.util.function.IntPredicate further) {
     int last = Math.min(65_535, address.port() + SUGGESTIONS_MAX);
     for (int port = address.port(); port <= last; port++) {

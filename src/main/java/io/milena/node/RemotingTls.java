@@ -8,14 +8,13 @@ import javax.net.ssl.SSLSession;
 import scala.Option;
 
 /**
- * TLS between the actor systems of a secured cluster.
- *
+ * Provides TLS for Akka remoting between the nodes of a secured cluster.
  * @param tls see {@link TlsContext#ofNodes}
  */
 record RemotingTls(TlsContext tls) implements SSLEngineProvider {
   @Override
   public SSLEngine createServerSSLEngine(String hostname, int port) {
-    return tls.accepted(InetAddress.getLoopbackAddress()); // who connects is not known yet
+    return tls.accepted(InetAddress.getLoopbackAddress()); // the peer is not known yet
   }
 
   @Override

@@ -19,7 +19,9 @@ import java.util.function.LongSupplier;
 import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
-/** Both sides of the replication exchange of a node. */
+/**
+ * The leader side and the follower side of a node's replica fetch protocol.
+ */
 final class Replication {
   private final int nodeId;
   private final Uuid clusterId;
@@ -33,8 +35,8 @@ final class Replication {
   private final AtomicReference<@Nullable FollowerLinks> following = new AtomicReference<>();
 
   /**
-   * @param heard told of each node that says something, every time
-   */
+ * @param heard called with the node ID whenever a message from another node arrives
+ */
   Replication(
       int nodeId,
       Uuid clusterId,
@@ -69,23 +71,25 @@ final class Replication {
     }
   }
 
-  /** Limits what is throttled from now on. */
+  /**
+ * Sets the rate limits for throttled replicas.
+ */
   void limit(NodeSettings.Rates rates) {
     throttle.limit(rates.leading(), rates.following(), clock.monotonicNanos());
   }
 
-  /** What other nodes may ask: for the listeners. */
+  /**
+ * Returns the inter-node APIs that the leader side serves.
+ */
   List<PrivateApi> apis() {
     return leading.apis();
   }
 
   /**
-   * Leads and follows as the metadata images say, from now on. The replicas must have been
-   * subscribed to them before.
-   *
-   * @param server whose threads carry the connections to leaders
-   * @param nodeEpoch of this node's registration, as it is at the moment
-   */
+ * Starts leading and following according to the metadata images. The replicas must already be subscribed to the images.
+ * @param server the server whose event loops run the connections to leaders
+ * @param nodeEpoch supplies the current epoch of this node's registration
+ */
   void start(KafkaServer server, LongSupplier nodeEpoch) {
     FollowerLinks links =
         new FollowerLinks(
@@ -105,7 +109,9 @@ final class Replication {
     metadata.subscribe(links);
   }
 
-  /** Follows nothing any more; before the listeners are stopped. */
+  /**
+ * Stops fetching from leaders. Must be called before the listeners are stopped.
+ */
   void close() {
     FollowerLinks links = following.getAndSet(null);
     if (links != null) {

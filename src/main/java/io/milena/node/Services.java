@@ -13,9 +13,8 @@ import io.milena.wire.report.NodeReporter;
 import io.milena.wire.schema.SchemaRegistry;
 
 /**
- * What stands behind a node's listeners: made, and not yet running.
- *
- * @param nodes asks the other nodes of the cluster
+ * The services behind a node's listeners, which have been created but not started.
+ * @param nodes the client for inter-node requests
  */
 record Services(
     MetadataMember member,

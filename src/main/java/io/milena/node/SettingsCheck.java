@@ -21,29 +21,29 @@ import org.apache.kafka.common.config.ConfigException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What can be said of a node before anything of it runs. */
+/**
+ * Validates a node's configuration before any component starts.
+ */
 final class SettingsCheck {
   private static final Logger LOG = LoggerFactory.getLogger(SettingsCheck.class);
 
   private SettingsCheck() {}
 
   /**
-   * Looks for wrong settings, which the parts would find later, when there is more to undo.
-   *
-   * @throws StartupException that names the first of them
-   */
+ * Checks for invalid settings, which the components would otherwise detect later, when there is more to undo.
+ * @throws StartupException for the first invalid setting
+ */
   static void check(NodeConfig config) {
     long heapBytes = Runtime.getRuntime().maxMemory();
     if (ReplicaRoom.capacityOf(heapBytes) == 0) {
       throw StartupException.wrongConfiguration(
-          "a heap of %d MiB is too small for a node with even one partition: give it more, such as MILENA_HEAP=64m (java -Xmx64m)"
+          "a heap of %d MiB is too small for a node with even one partition: increase it, for example with MILENA_HEAP=64m (java -Xmx64m)"
               .formatted(heapBytes >> 20));
     }
     FileBudget files = FileBudget.ofProcess();
     if (files.isShort()) {
       LOG.warn(
-          "only {} files may be open, which leaves few for connections and logs: raise the limit of"
-              + " open files (ulimit -n, LimitNOFILE), better to 65536 or more",
+          "The file descriptor limit is only {}, which leaves few for connections and logs: raise" + " the limit of open files (ulimit -n, LimitNOFILE), preferably to 65536 or more",
           files.limit());
     }
     try {
@@ -51,7 +51,7 @@ final class SettingsCheck {
       without
           .ignored()
           .forEach(
-              (reason, names) -> LOG.info("ignored: {}, as {}", String.join(", ", names), reason));
+              (reason, names) -> LOG.info("Ignoring {}, because {}", String.join(", ", names), reason));
       UnknownSettings.describe(config, without.unknown()).forEach(LOG::warn);
       PluginSettings.check(config);
     } catch (ConfigException wrong) {

@@ -33,12 +33,11 @@ import io.milena.wire.peer.PeerCalls;
 import java.util.List;
 
 /**
- * What a node has for transactions.
- *
- * @param gate of partitions that this node leads
- * @param handlers of the APIs
- * @param report that other nodes, and people, ask for
- * @param peers by which other nodes are asked; to be closed
+ * The transaction components of a node.
+ * @param gate verifies transactional writes to the partitions that this node leads
+ * @param handlers the handlers of the transaction APIs
+ * @param report the API that reports on producers to other nodes and to tools
+ * @param peers sends requests to other nodes; must be closed
  */
 record Transactions(
     TransactionCoordinator coordinator,

@@ -1,4 +1,6 @@
-/** One node: what it is made of, in which order that starts and stops. */
+/**
+ * Assembles a node from its components, and starts and stops them in the right order.
+ */
 @NullMarked
 package io.milena.node;
 

@@ -13,10 +13,14 @@ import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.pcollections.HashTreePSet;
 import org.pcollections.PSet;
 
-/** Decides by the cluster's ACLs, as of the newest image that this node has applied. */
+/**
+ * Authorizes requests against the ACLs in the latest metadata image that this node has applied.
+ */
 public final class AclAuthorizer implements Authorizer, MetadataListener {
 
-  /** The values of {@code authorizer.class.name} that select this authorizer: Kafka's own. */
+  /**
+ * The values of {@code authorizer.class.name} that select this authorizer, which are the names of Kafka's built-in authorizers.
+ */
   public static final Set<String> CLASS_NAMES =
       Set.of(
           "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
@@ -30,9 +34,9 @@ public final class AclAuthorizer implements Authorizer, MetadataListener {
   private volatile AclRules rules;
 
   /**
-   * @param superUsers who may do everything
-   * @param isAllowedWithoutRule {@code allow.everyone.if.no.acl.found}
-   */
+ * @param superUsers the principals that are allowed every operation
+ * @param isAllowedWithoutRule the value of {@code allow.everyone.if.no.acl.found}
+ */
   public AclAuthorizer(Set<KafkaPrincipal> superUsers, boolean isAllowedWithoutRule, Clock clock) {
     this.superUsers = superUsers;
     this.isAllowedWithoutRule = isAllowedWithoutRule;
@@ -40,14 +44,16 @@ public final class AclAuthorizer implements Authorizer, MetadataListener {
     this.rules = new AclRules(acls, superUsers, isAllowedWithoutRule);
   }
 
-  /** Who was told that an ACL is there can rely on it. */
+  /**
+ * Applies ACL changes early, so that they are in effect by the time a client is notified of them.
+ */
   @Override
   public void prepare(MetadataDelta delta, MetadataImage image) {
     onImage(delta, image);
   }
 
   @Override
-  @SuppressWarnings("ReferenceEquality") // The same object as long as none was added or removed.
+  @SuppressWarnings("ReferenceEquality") // The set is the same object until an ACL changes.
   public void onImage(MetadataDelta delta, MetadataImage image) {
     if (image.security().acls() != acls) {
       acls = image.security().acls();

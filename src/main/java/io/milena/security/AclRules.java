@@ -23,19 +23,17 @@ import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rules of a cluster, arranged so that a decision looks only at those of who asks and of
- * everybody, for this resource. Immutable.
- *
- * <p>It decides as Kafka's StandardAuthorizer: what any rule denies is denied, then what any allows
- * is allowed. To be allowed to read, write, delete or alter something is to be allowed to describe
- * it, too; so with configurations (KIP-11). Denying the one does not deny the other.
+ * An immutable index of the cluster's ACLs. A decision examines only the ACLs for the resource that apply to the requesting principal or to the wildcard principal.
+ * <p>The semantics are those of Kafka's StandardAuthorizer: a matching DENY takes precedence over a matching ALLOW. Allowing Read, Write, Delete or Alter implies Describe, and allowing AlterConfigs implies DescribeConfigs (KIP-11). A DENY has no such implications.
  */
 public final class AclRules {
 
   private static final KafkaPrincipal EVERYBODY = new KafkaPrincipal(KafkaPrincipal.USER_TYPE, "*");
   private static final String ANY = "*";
 
-  /** Ends a name that no resource has: only rules for all names, or for a beginning, match it. */
+  /**
+ * A suffix that no resource name has, so only wildcard and prefixed ACLs match a name that ends with it.
+ */
   private static final String UNUSED = "\0";
 
   private static final Decision SUPER_USER = new Decision.SuperUser();
@@ -50,10 +48,9 @@ public final class AclRules {
   private final Map<ResourceType, Rules> ofAll = new EnumMap<>(ResourceType.class);
 
   /**
-   * @param superUsers who may do everything ({@code super.users})
-   * @param isAllowedWithoutRule whether everybody may do everything with a resource that nobody has
-   *     a rule for ({@code allow.everyone.if.no.acl.found})
-   */
+ * @param superUsers the principals that are allowed every operation ({@code super.users})
+ * @param isAllowedWithoutRule whether everyone is allowed every operation on a resource that has no ACLs ({@code allow.everyone.if.no.acl.found})
+ */
   public AclRules(
       Collection<Acl> acls, Set<KafkaPrincipal> superUsers, boolean isAllowedWithoutRule) {
     this.superUsers = Set.copyOf(superUsers);
@@ -72,10 +69,9 @@ public final class AclRules {
   }
 
   /**
-   * The principals that {@code super.users} names, with semicolons between them.
-   *
-   * @throws IllegalArgumentException if one is not a principal
-   */
+ * Parses the semicolon-separated principals of {@code super.users}.
+ * @throws IllegalArgumentException if an entry is not a valid principal
+ */
   public static Set<KafkaPrincipal> superUsers(@Nullable String setting) {
     return setting == null
         ? Set.of()
@@ -86,7 +82,9 @@ public final class AclRules {
             .collect(Collectors.toUnmodifiableSet());
   }
 
-  /** As {@link Authorizer#allows}, with the reason. */
+  /**
+ * Decides like {@link Authorizer#allows}, and returns the reason too.
+ */
   public Decision decide(
       KafkaPrincipal client,
       InetAddress host,
@@ -109,7 +107,9 @@ public final class AclRules {
         : DENIED_WITHOUT_RULE;
   }
 
-  /** As {@link Authorizer#allowsAny}. */
+  /**
+ * Implements {@link Authorizer#allowsAny}.
+ */
   public boolean allowsAny(
       KafkaPrincipal principal, InetAddress host, AclOperation operation, ResourceType type) {
     return decide(principal, host, operation, type, UNUSED).isAllowed()
@@ -117,7 +117,9 @@ public final class AclRules {
         || allowsExample(EVERYBODY, principal, host, operation, type);
   }
 
-  /** Whether one of the rules allows something that no other denies. */
+  /**
+ * Returns whether one of the ACLs allows access to a resource for which no other ACL denies it.
+ */
   private boolean allowsExample(
       KafkaPrincipal ruled,
       KafkaPrincipal principal,
@@ -144,7 +146,9 @@ public final class AclRules {
     return rules == null ? null : rules.find(host, operation, name);
   }
 
-  /** What denies, before what allows, before nothing. */
+  /**
+ * Returns the decision that takes precedence: DENY over ALLOW, and ALLOW over no match.
+ */
   private static Decision.@Nullable ByRule stronger(
       Decision.@Nullable ByRule one, Decision.@Nullable ByRule other) {
     return one == null || (other != null && !other.isAllowed()) ? other : one;
@@ -163,12 +167,16 @@ public final class AclRules {
 
   private record HostRule(Decision.ByRule decision, Predicate<InetAddress> hosts) {}
 
-  /** Rules for resources of one type, by the names they are for. */
+  /**
+ * The ACLs for one resource type, indexed by resource name.
+ */
   private static final class Rules {
     final Map<String, List<HostRule>> literal = new HashMap<>();
     final Map<String, List<HostRule>> prefixed = new HashMap<>();
 
-    /** Lengths of the prefixes there are, each once: few, however many prefixes there are. */
+    /**
+ * The distinct prefix lengths. There are few of them, even if there are many prefixes.
+ */
     private int[] lengths = {};
 
     void add(Decision.ByRule decision) {

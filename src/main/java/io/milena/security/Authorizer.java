@@ -7,12 +7,13 @@ import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 
 /**
- * Says who may do what, by Kafka's model (KIP-11, KIP-290). Thread-safe, and quick enough to be
- * asked for every topic of every request: it answers from memory.
+ * Authorizes operations according to Kafka's ACL model (KIP-11, KIP-290). Implementations are thread-safe and decide from memory, because they are called for every topic of every request.
  */
 public interface Authorizer {
 
-  /** For a node without an authorizer: everybody may do everything. */
+  /**
+ * Allows everything. Used on a node without an authorizer.
+ */
   Authorizer NONE =
       new Authorizer() {
         @Override
@@ -33,12 +34,11 @@ public interface Authorizer {
       };
 
   /**
-   * Whether an operation is allowed on one resource.
-   *
-   * @param host that the request comes from
-   * @param type of one resource, not {@code ANY}
-   * @param name of the resource; {@code kafka-cluster} for the cluster
-   */
+ * Returns whether an operation is allowed on a resource.
+ * @param host the address of the client
+ * @param type a specific resource type, not {@code ANY}
+ * @param name the resource name; {@code kafka-cluster} for the cluster
+ */
   boolean allows(
       KafkaPrincipal principal,
       InetAddress host,
@@ -46,7 +46,9 @@ public interface Authorizer {
       ResourceType type,
       String name);
 
-  /** Whether there may be a resource of this type on which the operation is allowed (KIP-679). */
+  /**
+ * Returns whether the operation is allowed on at least one possible resource of this type (KIP-679).
+ */
   boolean allowsAny(
       KafkaPrincipal principal, InetAddress host, AclOperation operation, ResourceType type);
 
@@ -80,7 +82,9 @@ public interface Authorizer {
     return name;
   }
 
-  /** As {@link #allows}, with the reason. */
+  /**
+ * Decides like {@link #allows}, and returns the reason too.
+ */
   default Decision explain(
       KafkaPrincipal principal,
       InetAddress host,
@@ -91,9 +95,8 @@ public interface Authorizer {
   }
 
   /**
-   * To be told when a client gets an error for want of a right, for the log of refusals; not when
-   * something is only left out of a list.
-   */
+ * Logs that a client received an authorization error. It is not called when a resource is merely filtered from a listing.
+ */
   default void refused(
       KafkaPrincipal principal,
       InetAddress host,

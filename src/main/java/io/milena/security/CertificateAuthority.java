@@ -25,15 +25,15 @@ import java.util.List;
 import javax.security.auth.x500.X500Principal;
 
 /**
- * Issues certificates (RFC 5280), of elliptic curve P-256. The JDK reads and checks them, but has
- * nothing public that makes any.
- *
- * @param certificate of the authority itself, which those trust who trust what it issues
- * @param key that it signs with
+ * Issues X.509 certificates (RFC 5280) with keys on the elliptic curve P-256. The JDK can parse and verify certificates, but has no public API to create them.
+ * @param certificate the CA certificate, which clients add to their trust store
+ * @param key the signing key
  */
 public record CertificateAuthority(X509Certificate certificate, PrivateKey key) {
 
-  /** Clocks of other machines may be behind by so much. */
+  /**
+ * Certificates are backdated by this much, to tolerate clock skew between machines.
+ */
   private static final Duration CLOCK_DIFFERENCE = Duration.ofDays(1);
 
   private static final int SERIAL_BITS = 127;
@@ -43,7 +43,9 @@ public record CertificateAuthority(X509Certificate certificate, PrivateKey key) 
       Der.value(Der.SEQUENCE, Der.identifier(1, 2, 840, 10045, 4, 3, 2));
   private static final byte[] TRUE = Der.value(Der.BOOLEAN, new byte[] {-1});
 
-  /** Bit strings begin with the number of bits that their last byte has too many. */
+  /**
+ * The first byte of a bit string is the number of unused bits in its last byte.
+ */
   private static final byte[] MAY_SIGN_CERTIFICATES =
       Der.value(Der.BIT_STRING, new byte[] {1, 0b0000_0110});
 
@@ -64,7 +66,9 @@ public record CertificateAuthority(X509Certificate certificate, PrivateKey key) 
   private static final int AUTHORITY_KEY_ID = 35;
   private static final int EXTENDED_KEY_USAGE = 37;
 
-  /** Tags that a standard gives to the parts of its own sequence. */
+  /**
+ * The first context-specific tag.
+ */
   private static final int TAG_0 = 0x80;
 
   private static final int DNS_NAME = TAG_0 + 2;
@@ -72,18 +76,21 @@ public record CertificateAuthority(X509Certificate certificate, PrivateKey key) 
   private static final int CONSTRUCTED = 0x20;
 
   /**
-   * A key and what proves whose it is.
-   *
-   * @param chain its certificate, then that of the authority
-   */
+ * A private key with its certificate chain.
+ * @param chain the certificate of the key, followed by the CA certificate
+ */
   public record Identity(PrivateKey key, List<X509Certificate> chain) {}
 
-  /** Makes one that trusts itself. */
+  /**
+ * Creates a CA with a self-signed certificate.
+ */
   public static CertificateAuthority create(String name, Instant now, Duration life) {
     return ofKeys(new X500Principal("CN=" + name), newKeys(), now, life);
   }
 
-  /** The same with another life: what it has issued, and will, is trusted by either certificate. */
+  /**
+ * Returns the same CA with a new validity period. Both the old and the new CA certificate validate everything that it has issued or will issue.
+ */
   public CertificateAuthority renewed(Instant now, Duration life) {
     return ofKeys(
         certificate.getSubjectX500Principal(),
@@ -106,11 +113,10 @@ public record CertificateAuthority(X509Certificate certificate, PrivateKey key) 
   }
 
   /**
-   * Makes a key and its certificate, for servers and for clients.
-   *
-   * @param name of whom it is, for people
-   * @param hosts names and IP addresses at which clients will believe that it is the one they want
-   */
+ * Generates a key and issues a certificate for it that is valid for server and client authentication.
+ * @param name the common name, which is only informational
+ * @param hosts the host names and IP addresses for hostname verification (subject alternative names)
+ */
   public Identity issue(String name, Collection<String> hosts, Instant now, Duration life) {
     KeyPair keys = newKeys();
     byte[] names =
@@ -139,7 +145,9 @@ public record CertificateAuthority(X509Certificate certificate, PrivateKey key) 
     return new Identity(keys.getPrivate(), List.of(issued, certificate));
   }
 
-  /** The JDK computes tables before its first key, for a tenth of a node's start. */
+  /**
+ * Prefers BoringSSL, because the JDK precomputes tables before it generates its first key, which takes a tenth of a node's startup time.
+ */
   private static Provider provider() {
     return BoringSsl.provider().orElseGet(() -> Security.getProvider("SunEC"));
   }
@@ -165,7 +173,7 @@ public record CertificateAuthority(X509Certificate certificate, PrivateKey key) 
     byte[] toSign =
         Der.value(
             Der.SEQUENCE,
-            Der.value(TAG_0 + CONSTRUCTED, Der.integer(BigInteger.TWO)), // which is version 3
+            Der.value(TAG_0 + CONSTRUCTED, Der.integer(BigInteger.TWO)), // X.509 version 3
             Der.integer(new BigInteger(SERIAL_BITS, new SecureRandom()).setBit(0)),
             ECDSA_WITH_SHA256,
             issuer.getEncoded(),
@@ -193,9 +201,9 @@ public record CertificateAuthority(X509Certificate certificate, PrivateKey key) 
   }
 
   /**
-   * @param number behind 2.5.29
-   * @param isCritical whether who does not understand it must refuse the certificate
-   */
+ * @param number the last arc of the object identifier, after 2.5.29
+ * @param isCritical whether a verifier that does not recognize the extension must reject the certificate
+ */
   private static byte[] extension(int number, boolean isCritical, byte[] value) {
     return Der.value(
         Der.SEQUENCE,
@@ -204,7 +212,9 @@ public record CertificateAuthority(X509Certificate certificate, PrivateKey key) 
         Der.value(Der.OCTET_STRING, value));
   }
 
-  /** By which who checks a chain finds the key that signed (RFC 7093, method 4). */
+  /**
+ * Returns the key identifier that verifiers use to find the issuer's key (RFC 7093, method 4).
+ */
   private static byte[] id(PublicKey key) {
     try {
       byte[] hash = MessageDigest.getInstance("SHA-256").digest(key.getEncoded());

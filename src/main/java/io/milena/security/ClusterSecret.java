@@ -11,13 +11,13 @@ import javax.crypto.spec.SecretKeySpec;
 import org.apache.kafka.common.Uuid;
 
 /**
- * What only nodes of a cluster know: by it they tell each other from everybody else. Whoever wants
- * to speak for a node shows a proof, which is the secret bound to the id of the cluster: a copy of
- * a cluster, which has another id, is another cluster.
+ * The shared secret with which the nodes of a cluster authenticate each other. A node presents a proof that is derived from the secret and the cluster ID, so a copy of a cluster that has a different ID cannot authenticate to the original.
  */
 public final class ClusterSecret {
 
-  /** Length of {@link #proof}. */
+  /**
+ * The length of {@link #proof} in bytes.
+ */
   public static final int PROOF_BYTES = 32;
 
   private static final String ALGORITHM = "HmacSHA256";
@@ -29,10 +29,9 @@ public final class ClusterSecret {
   private final String systemName;
 
   /**
-   * The secret of a cluster.
-   *
-   * @param text as nodes keep it, or as it was configured
-   */
+ * Creates the secret of a cluster.
+ * @param text the stored or configured secret
+ */
   public ClusterSecret(String text, Uuid clusterId) {
     this.text = text;
     this.clusterId = clusterId;
@@ -41,24 +40,32 @@ public final class ClusterSecret {
         "milena-" + encoded(ByteBuffer.wrap(derived("actor system", clusterId), 0, NAME_BYTES));
   }
 
-  /** A new one, which cannot be guessed. */
+  /**
+ * Generates the text of a new, cryptographically random secret.
+ */
   public static String random() {
     byte[] bytes = new byte[PROOF_BYTES];
     new SecureRandom().nextBytes(bytes);
     return encoded(ByteBuffer.wrap(bytes));
   }
 
-  /** As {@link #ClusterSecret} takes it; for other nodes and the data directory only. */
+  /**
+ * Returns the secret as the constructor accepts it. It must only be sent to other nodes or written to the data directory.
+ */
   public String text() {
     return text;
   }
 
-  /** What a node shows to another one. */
+  /**
+ * Returns the proof that a node presents to authenticate to another node.
+ */
   public ByteBuffer proof() {
     return ByteBuffer.wrap(proof).asReadOnlyBuffer();
   }
 
-  /** Whether the next {@value #PROOF_BYTES} bytes are the proof; they are consumed. */
+  /**
+ * Consumes the next {@value #PROOF_BYTES} bytes and returns whether they are the proof.
+ */
   public boolean isProvedBy(ByteBuffer shown) {
     byte[] bytes = new byte[Math.min(PROOF_BYTES, shown.remaining())];
     shown.get(bytes);
@@ -66,15 +73,15 @@ public final class ClusterSecret {
   }
 
   /**
-   * The name of every node's actor system. Akka takes nothing from, and answers nothing to, whoever
-   * does not know the name of the system that it speaks to: a stranger, or a node of another
-   * cluster at an address that was one of this one's.
-   */
+ * Returns the name of every node's actor system. Akka ignores messages from a sender that does not know the name of the target system. That excludes untrusted clients, and nodes of another cluster at an address that this cluster used before.
+ */
   public String systemName() {
     return systemName;
   }
 
-  /** Another secret, which every node of the cluster can tell, and nobody else. */
+  /**
+ * Derives a secret for the given purpose, which only the nodes of this cluster can compute.
+ */
   public String derive(String purpose) {
     return encoded(ByteBuffer.wrap(derived(purpose, clusterId)));
   }
@@ -85,7 +92,7 @@ public final class ClusterSecret {
       mac.init(new SecretKeySpec(text.getBytes(StandardCharsets.UTF_8), ALGORITHM));
       return mac.doFinal((purpose + " of " + clusterId).getBytes(StandardCharsets.UTF_8));
     } catch (GeneralSecurityException impossible) {
-      throw new IllegalStateException("every Java has " + ALGORITHM, impossible);
+      throw new IllegalStateException("Every JDK must support " + ALGORITHM, impossible);
     }
   }
 

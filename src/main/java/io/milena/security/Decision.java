@@ -3,12 +3,16 @@ package io.milena.security;
 import io.milena.metadata.image.security.Acl;
 import org.apache.kafka.common.acl.AclPermissionType;
 
-/** Whether something is allowed, and why. */
+/**
+ * The result of an authorization check, with its reason.
+ */
 public sealed interface Decision {
 
   boolean isAllowed();
 
-  /** Who asks is one of {@code super.users}, who may do everything. */
+  /**
+ * The principal is in {@code super.users} and is allowed every operation.
+ */
   record SuperUser() implements Decision {
     @Override
     public boolean isAllowed() {
@@ -16,7 +20,9 @@ public sealed interface Decision {
     }
   }
 
-  /** A rule says so. */
+  /**
+ * An ACL allows or denies the operation.
+ */
   record ByRule(Acl rule) implements Decision {
     @Override
     public boolean isAllowed() {
@@ -25,11 +31,9 @@ public sealed interface Decision {
   }
 
   /**
-   * No rule is about it.
-   *
-   * @param isAllowed true where {@code allow.everyone.if.no.acl.found} is set, and nobody has a
-   *     rule for the resource
-   */
+ * No ACL matches.
+ * @param isAllowed true if {@code allow.everyone.if.no.acl.found} is set and the resource has no ACLs
+ */
   record WithoutRule(boolean isAllowed) implements Decision {}
 
   /** A custom authorizer decided, which gives no reason. */

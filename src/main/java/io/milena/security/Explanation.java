@@ -16,15 +16,16 @@ import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 
 /**
- * A decision in words.
- *
- * @param remedy the command that would have it allowed; empty where it is
+ * A human-readable explanation of an authorization decision.
+ * @param remedy the command that would allow the operation; empty if it is already allowed
  */
 public record Explanation(boolean isAllowed, String reason, Optional<String> remedy) {
 
   private static final String USER = KafkaPrincipal.USER_TYPE + ":";
 
-  /** Explains what was decided about a principal that wants to do something with a resource. */
+  /**
+ * Explains the decision about a principal's operation on a resource.
+ */
   public static Explanation of(
       Decision decision,
       KafkaPrincipal principal,
@@ -49,7 +50,7 @@ public record Explanation(boolean isAllowed, String reason, Optional<String> rem
       case Decision.WithoutRule(boolean isAllowed) when isAllowed ->
           new Explanation(
               true,
-              "nobody has a rule for it, and allow.everyone.if.no.acl.found is set",
+              "the resource has no ACLs, and allow.everyone.if.no.acl.found is set",
               Optional.empty());
       case Decision.WithoutRule _ ->
           new Explanation(
@@ -94,7 +95,9 @@ public record Explanation(boolean isAllowed, String reason, Optional<String> rem
             remedy);
   }
 
-  /** A rule as people say it. */
+  /**
+ * Returns a human-readable description of an ACL.
+ */
   public static String inWords(Acl acl) {
     return "%s %s %s on %s%s%s"
         .formatted(
@@ -106,14 +109,18 @@ public record Explanation(boolean isAllowed, String reason, Optional<String> rem
             acl.name() + (acl.host().equals("*") ? "" : " from " + acl.host()));
   }
 
-  /** An operation as Kafka's tools write it: DescribeConfigs. */
+  /**
+ * Returns the name of an operation as Kafka's tools write it, such as DescribeConfigs.
+ */
   public static String title(AclOperation operation) {
     return Arrays.stream(operation.name().split("_", -1))
         .map(word -> word.charAt(0) + word.substring(1).toLowerCase(Locale.ROOT))
         .collect(Collectors.joining());
   }
 
-  /** The operation that is written so, or as the protocol does, in any case. */
+  /**
+ * Parses an operation name in the form of Kafka's tools or of the protocol, ignoring case.
+ */
   public static Optional<AclOperation> operation(String text) {
     return Arrays.stream(AclOperation.values())
         .filter(each -> each != AclOperation.UNKNOWN && each != AclOperation.ANY)
@@ -150,7 +157,9 @@ public record Explanation(boolean isAllowed, String reason, Optional<String> rem
     return principal.startsWith(USER) ? principal.substring(USER.length()) : principal;
   }
 
-  /** So that a shell takes it as it is. */
+  /**
+ * Appends an option, and quotes its value for the shell if necessary.
+ */
   private static void option(StringBuilder command, String name, String value) {
     boolean isPlain = value.matches("[\\w.,=:/@+-]+");
     command

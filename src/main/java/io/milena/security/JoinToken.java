@@ -9,43 +9,47 @@ import java.util.regex.Pattern;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 
 /**
- * By what one more node gets into a secured cluster. For the cluster it is a delegation token of
- * {@link #OWNER}, which nobody can log in by, and which the node that shows it uses up.
- *
- * @param id of the delegation token
- * @param secret that proves it, in base64
- * @param fingerprint of the authority that the node is to find at the cluster's listeners: it
- *     cannot be led to another cluster
+ * A single-use token with which a new node joins a secured cluster. The cluster stores it as a delegation token of {@link #OWNER}. It cannot be used for client authentication, and is consumed when a node presents it.
+ * @param id the ID of the delegation token
+ * @param secret the HMAC of the delegation token, in Base64
+ * @param fingerprint the fingerprint of the CA that the node must find at the cluster's listeners, so that it cannot be redirected to another cluster
  */
 public record JoinToken(String id, String secret, String fingerprint) {
 
-  /** Whose delegation tokens let nodes in. */
+  /**
+ * The owner of the delegation tokens that serve as join tokens.
+ */
   public static final KafkaPrincipal OWNER = new KafkaPrincipal("Node", "joining");
 
-  /** Between the parts, none of which has it. */
+  /**
+ * Separates the parts of a token. No part contains it.
+ */
   private static final String SEPARATOR = ".";
 
   /**
-   * Reads {@link #text}'s text.
-   *
-   * @throws IllegalArgumentException where it is something else
-   */
+ * Parses the result of {@link #text}.
+ * @throws IllegalArgumentException if the text is not a join token
+ */
   public static JoinToken parse(String text) {
     String[] parts = text.strip().split(Pattern.quote(SEPARATOR), -1);
     if (parts.length != 3) {
       throw new IllegalArgumentException(
-          "it has %d parts instead of 3: copy all of what 'bin/milena token' has printed"
+          "it has %d parts instead of 3: copy the whole token that 'bin/milena token' printed"
               .formatted(parts.length));
     }
     return new JoinToken(parts[0], parts[1], parts[2]);
   }
 
-  /** The part of a token that proves it. */
+  /**
+ * Returns the secret part of the token with the given HMAC.
+ */
   public static String secretOf(byte[] hmac) {
     return encoded(hmac);
   }
 
-  /** Whether a secret that was shown is that of a delegation token. */
+  /**
+ * Returns whether a presented secret matches the HMAC of a delegation token.
+ */
   public static boolean isProvedBy(String shown, byte[] hmac) {
     return MessageDigest.isEqual(
         shown.getBytes(StandardCharsets.UTF_8), encoded(hmac).getBytes(StandardCharsets.UTF_8));
@@ -55,7 +59,9 @@ public record JoinToken(String id, String secret, String fingerprint) {
     return Base64.getUrlEncoder().withoutPadding().encodeToString(bytes);
   }
 
-  /** How a certificate is known here. */
+  /**
+ * Returns the SHA-256 fingerprint of a certificate, in Base64.
+ */
   public static String fingerprint(X509Certificate certificate) {
     try {
       return encoded(MessageDigest.getInstance("SHA-256").digest(certificate.getEncoded()));
@@ -64,7 +70,9 @@ public record JoinToken(String id, String secret, String fingerprint) {
     }
   }
 
-  /** The token as people carry it from one machine to another. */
+  /**
+ * Returns the token in the form that an operator copies to the new node.
+ */
   public String text() {
     return String.join(SEPARATOR, id, secret, fingerprint);
   }

@@ -14,7 +14,9 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Keys and certificates as text (RFC 7468). */
+/**
+ * Encodes and decodes keys and certificates in PEM format (RFC 7468).
+ */
 public final class Pem {
 
   private static final int LINE_CHARACTERS = 64;
@@ -28,7 +30,9 @@ public final class Pem {
     return block("PRIVATE KEY", key.getEncoded());
   }
 
-  /** One behind the other. */
+  /**
+ * Returns the concatenated PEM blocks of the certificates.
+ */
   public static String of(List<X509Certificate> certificates) {
     StringBuilder text = new StringBuilder();
     try {
@@ -36,16 +40,15 @@ public final class Pem {
         text.append(block("CERTIFICATE", each.getEncoded()));
       }
     } catch (CertificateException impossible) {
-      throw new IllegalStateException("a certificate that was read can be written", impossible);
+      throw new IllegalStateException("Cannot encode a parsed certificate", impossible);
     }
     return text.toString();
   }
 
   /**
-   * The certificates in a text, in its order; what else it has does not matter.
-   *
-   * @throws GeneralSecurityException where one is damaged
-   */
+ * Returns the certificates in a text, in order. Other content is ignored.
+ * @throws GeneralSecurityException if a certificate is malformed
+ */
   public static List<X509Certificate> certificates(String text) throws GeneralSecurityException {
     CertificateFactory factory = CertificateFactory.getInstance("X.509");
     List<X509Certificate> found = new ArrayList<>();
@@ -56,14 +59,13 @@ public final class Pem {
   }
 
   /**
-   * The key of a {@link CertificateAuthority}.
-   *
-   * @throws GeneralSecurityException where there is none, or it is damaged
-   */
+ * Parses the private key of a {@link CertificateAuthority}.
+ * @throws GeneralSecurityException if the key is missing or malformed
+ */
   public static PrivateKey key(String text) throws GeneralSecurityException {
     List<byte[]> found = blocks("PRIVATE KEY", text);
     if (found.isEmpty()) {
-      throw new GeneralSecurityException("there is no PRIVATE KEY in it");
+      throw new GeneralSecurityException("it contains no PRIVATE KEY block");
     }
     return KeyFactory.getInstance("EC").generatePrivate(new PKCS8EncodedKeySpec(found.getFirst()));
   }

@@ -284,7 +284,9 @@ public final class PluginAuthorizer implements Authorizer {
         request.correlationId());
   }
 
-  /** Plugins expect a Kafka request, also where an HTTP endpoint or a private API is authorized. */
+  /**
+ * Returns a substitute header, because plugins expect a Kafka request even when an HTTP endpoint or an inter-node API is authorized.
+ */
   private static RequestHeader closestRequest(AclOperation operation) {
     ApiKeys api =
         switch (operation) {

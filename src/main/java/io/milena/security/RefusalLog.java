@@ -12,8 +12,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Says who was refused what, in the log {@code milena.authorizer}: once for each principal and
- * resource and minute, and at most {@value #LINES_MAX} times a minute. Thread-safe.
+ * Logs denied operations to the logger {@code milena.authorizer}, at most once per minute for each principal and resource, and at most {@value #LINES_MAX} lines per minute in total. This class is thread-safe.
  */
 final class RefusalLog {
 
@@ -30,8 +29,8 @@ final class RefusalLog {
   }
 
   /**
-   * @param said what has been said in it
-   */
+ * @param said the denials that have been logged in this minute
+ */
   private record Minute(long beganNanos, Set<Refusal> said) {}
 
   private record Refusal(KafkaPrincipal principal, ResourceType type, String name) {}
@@ -52,7 +51,7 @@ final class RefusalLog {
     if (current.said().size() < LINES_MAX
         && current.said().add(new Refusal(principal, type, name))) {
       LOG.info(
-          "{} at {} was refused {} on {} {}: {}",
+          "{} at {} was denied {} on {} {}: {}",
           principal,
           host.getHostAddress(),
           operation,

@@ -6,7 +6,9 @@ import java.security.GeneralSecurityException;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
-/** What the secrets of delegation tokens are made of: {@code delegation.token.secret.key}. */
+/**
+ * The key from which the HMACs of delegation tokens are derived ({@code delegation.token.secret.key}).
+ */
 public final class TokenSecret {
 
   private static final String ALGORITHM = "HmacSHA512";
@@ -14,18 +16,22 @@ public final class TokenSecret {
   private final byte[] key;
 
   /**
-   * @param key empty where there are no tokens
-   */
+ * @param key the key, or an empty string if delegation tokens are disabled
+ */
   public TokenSecret(String key) {
     this.key = key.getBytes(UTF_8);
   }
 
-  /** Whether there are tokens at all. */
+  /**
+ * Returns whether delegation tokens are enabled.
+ */
   public boolean isThere() {
     return key.length > 0;
   }
 
-  /** The secret of a token, which its bearers have: as Kafka's brokers make it. */
+  /**
+ * Returns the HMAC of a token, which its bearers use as their password. It is computed as in Kafka.
+ */
   public byte[] hmac(String tokenId) {
     try {
       Mac mac = Mac.getInstance(ALGORITHM);

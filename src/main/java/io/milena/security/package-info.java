@@ -1,4 +1,6 @@
-/** Who may do what: the rules, without the connections that they are asked for. */
+/**
+ * Authorization rules, credentials, certificates and security plugins, independent of network connections.
+ */
 @NullMarked
 package io.milena.security;
 

@@ -30,9 +30,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks a node that has just started what clients ask first. It may lead a second later, and all
- * clients of what it leads would wait while classes are loaded for the first request of each kind:
- * with two busy cores ApiVersions alone took 80 to 870 ms then, and 2 to 15 ms from then on.
+ * Sends a newly started node the requests that clients send first. The node may become a leader a second later, and its clients would then wait while classes are loaded for the first request of each type. On two busy cores, the first ApiVersions request alone took 80 to 870 ms, and later ones 2 to 15 ms.
  */
 public final class WarmUp {
 
@@ -43,7 +41,9 @@ public final class WarmUp {
 
   private WarmUp() {}
 
-  /** Begins to ask, and returns at once: nothing depends on it. */
+  /**
+ * Starts the warm-up in the background. Nothing depends on its result.
+ */
   public static void begin(KafkaListener listener, PrivateClient client) {
     Thread.ofVirtual()
         .name(CLIENT_ID)
@@ -51,18 +51,17 @@ public final class WarmUp {
           try {
             ask(listener, client);
           } catch (IOException | RuntimeException notWarm) {
-            LOG.debug("the first clients will wait a little: {}", notWarm.toString());
+            LOG.debug("Warm-up failed, so the first requests will be slower: {}", notWarm.toString());
           }
         });
   }
 
   /**
-   * Asks one request of each kind.
-   *
-   * @param listener by which nodes reach this one
-   * @param client says who asks
-   * @throws IOException when one is not answered
-   */
+ * Sends one request of each type.
+ * @param listener the inter-node listener of this node
+ * @param client authenticates the connection
+ * @throws IOException if a request gets no response
+ */
   static void ask(KafkaListener listener, PrivateClient client) throws IOException {
     HostPort reached = listener.reached();
     InetSocketAddress known = InetSocketAddress.createUnresolved(reached.host(), reached.port());
@@ -86,7 +85,9 @@ public final class WarmUp {
     sendFile();
   }
 
-  /** The JVM makes a class for the first file that is sent, as segments are. */
+  /**
+ * Transfers a file once, because the JVM generates a class the first time it sends a segment.
+ */
   private static void sendFile() throws IOException {
     Pipe pipe = Pipe.open();
     try (Pipe.SinkChannel sink = pipe.sink();
@@ -102,7 +103,9 @@ public final class WarmUp {
     }
   }
 
-  /** To a topic that does not exist. */
+  /**
+ * Returns a request for a topic that does not exist.
+ */
   private static ProduceRequestData produce() {
     ProduceRequestData.TopicProduceDataCollection topics =
         new ProduceRequestData.TopicProduceDataCollection();
@@ -130,7 +133,9 @@ public final class WarmUp {
                     .setPartitions(List.of(new FetchRequestData.FetchPartition()))));
   }
 
-  /** What a consumer asks the next leader first. */
+  /**
+ * Returns the request that a consumer sends first to a new leader.
+ */
   private static OffsetForLeaderEpochRequestData epochEnd() {
     OffsetForLeaderEpochRequestData request = new OffsetForLeaderEpochRequestData();
     request

@@ -1,6 +1,5 @@
 /**
- * What makes a start quick: classes that the start-up cache can hold, and the requests that train
- * it.
+ * Shortens the startup time of a node with cacheable classes and warm-up requests.
  */
 @NullMarked
 package io.milena.node.caching;

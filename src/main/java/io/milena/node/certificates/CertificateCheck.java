@@ -18,11 +18,9 @@ import java.util.concurrent.Executor;
 import org.apache.kafka.common.config.ConfigResource;
 
 /**
- * Refuses changes of this node's settings after which a listener could not use its certificates
- * (KIP-226). Clients send the changes of a node to that very node, which alone has the files.
- *
- * @param staticConfig of this node, under Kafka's names; with {@code node.id}
- * @param io reads the files
+ * Rejects dynamic configuration changes that would leave a listener of this node unable to load its certificates (KIP-226). Clients send per-node changes to that node, which is the only one that has the files.
+ * @param staticConfig this node's static configuration under Kafka's names, including {@code node.id}
+ * @param io the executor that reads the files
  */
 public record CertificateCheck(
     NodeSecurity security, MetadataService metadata, Map<String, String> staticConfig, Executor io)
@@ -46,7 +44,9 @@ public record CertificateCheck(
         () -> security.refusal(EffectiveConfigs.setOfNode(after, staticConfig)), io);
   }
 
-  /** The new value of each setting of TLS that is changed; empty where it is removed. */
+  /**
+ * Returns the new value of each changed TLS setting, or empty for one that is removed.
+ */
   private static Map<String, Optional<String>> differenceOfTls(
       MetadataImage image, ConfigChanges changes) {
     Map<String, Optional<String>> difference = new HashMap<>();
@@ -61,7 +61,7 @@ public record CertificateCheck(
         case SET -> difference.put(change.name(), change.value());
         case DELETE -> difference.put(change.name(), Optional.empty());
         case APPEND, SUBTRACT -> {
-          // No list names a certificate.
+          // No list-valued setting refers to a certificate.
         }
       }
     }

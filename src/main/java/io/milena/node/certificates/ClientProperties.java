@@ -14,12 +14,13 @@ import java.util.regex.Pattern;
 import org.apache.kafka.common.config.ConfigException;
 
 /**
- * {@code DIR/client.properties}: how clients on this machine log in as the administrator, for the
- * owner of the directory only. It is written where there is none, and its values may be edited.
+ * The file {@code DIR/client.properties}, with which clients on this machine authenticate as the administrator. Only the owner of the directory can read it. It is created if it is missing, and its values may be edited.
  */
 public final class ClientProperties {
 
-  /** Name of the file. */
+  /**
+ * The name of the file.
+ */
   public static final String NAME = "client.properties";
 
   private static final String LOGIN = "sasl.jaas.config";
@@ -32,7 +33,9 @@ public final class ClientProperties {
           "ssl.truststore.type",
           "ssl.truststore.location");
 
-  /** The only module that a node writes: another could be any class. */
+  /**
+ * Matches the only login module that a node writes. Allowing others would allow loading any class.
+ */
   private static final Pattern SCRAM_LOGIN =
       Pattern.compile(
           "\\s*org\\.apache\\.kafka\\.common\\.security\\.scram\\.ScramLoginModule\\s+required"
@@ -41,11 +44,9 @@ public final class ClientProperties {
   private ClientProperties() {}
 
   /**
-   * Of a file that nobody has named, the settings that a node writes. No others: clients load
-   * classes by some, and read any file by {@code config.providers}.
-   *
-   * @throws ConfigException if it logs in otherwise than by SCRAM
-   */
+ * Returns the settings that a node writes, from a file that the user did not specify explicitly. Other settings are dropped, because some make a client load classes, and {@code config.providers} can read any file.
+ * @throws ConfigException if the file uses a login module other than SCRAM
+ */
   public static Map<String, String> known(Properties file) {
     Map<String, String> known = new HashMap<>();
     for (String key : KEYS) {
@@ -60,9 +61,8 @@ public final class ClientProperties {
   }
 
   /**
-   * The administrator's password as the cluster begins. Each node can tell it: so the file is
-   * written on every machine, and no password goes from one to another.
-   */
+ * Returns the administrator's initial password. Every node can derive it, so the file can be written on every machine without sending the password between them.
+ */
   public static String password(Path dataDirectory) {
     return new NodeCertificates(dataDirectory).derive("administrator");
   }
@@ -75,7 +75,7 @@ public final class ClientProperties {
     AtomicFileWriter.writeSecret(
         file,
         """
-        # Logs in as the administrator: keep it to yourself. bin/milena uses it by itself, Kafka's tools with --command-config.
+        # The administrator's credentials: keep this file private. bin/milena uses it automatically; pass it to Kafka's tools with --command-config.
         security.protocol=SASL_SSL
         sasl.mechanism=SCRAM-SHA-512
         sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required username="%s" password="%s";

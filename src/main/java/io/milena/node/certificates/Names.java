@@ -11,7 +11,9 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** The names and addresses by which a node may be reached: its certificates are for them. */
+/**
+ * Collects the host names and IP addresses that a node's certificates must be valid for.
+ */
 final class Names {
 
   private Names() {}
@@ -32,7 +34,9 @@ final class Names {
     return names;
   }
 
-  /** Those that clients are told, and other nodes: any certificate must be for them. */
+  /**
+ * Returns the advertised hosts of the TLS listeners, which any listener certificate must cover.
+ */
   static Set<String> advertised(NodeConfig config) {
     Set<String> names = new TreeSet<>();
     config.listeners().all().stream()
@@ -56,11 +60,13 @@ final class Names {
           .map(InetAddress::getHostAddress)
           .forEach(address -> names.add(literal(address)));
     } catch (SocketException unknown) {
-      // The names that are configured have to do.
+      // Fall back to the configured names.
     }
   }
 
-  /** As certificates have it: an IPv6 address has several forms. */
+  /**
+ * Normalizes a host to the form used in certificates. An IPv6 address has several textual forms.
+ */
   private static String literal(String host) {
     String withoutZone = host.replaceFirst("%.*", "");
     return withoutZone.contains(":")

@@ -31,16 +31,14 @@ import java.util.TreeSet;
 import org.apache.kafka.common.Uuid;
 
 /**
- * The keys and certificates of a node in a secured cluster. A running node takes over what changes
- * here.
- *
+ * The keys and certificates of a node in a secured cluster. A running node reloads these files when they change.
  * <pre>
- * DIR/security/ca.key        the authority's key: every node has it, to renew its own certificates and let others join
- * DIR/security/ca.pem        the cluster's authority, whom nodes trust among themselves
- * DIR/security/node.pem      what this node shows them: its key, its certificate, the authority's
- * DIR/security/listener.pem  what it shows to clients, in the same order; may be of another authority
- * DIR/security/trusted.pem   whom clients must trust for that; not secret
- * DIR/security/advertised    the hosts at which clients are told to reach the node, one a line
+ * DIR/security/ca.key        the CA's key; every node has it, to renew certificates and admit nodes
+ * DIR/security/ca.pem        the cluster's CA certificate, which nodes trust for inter-node TLS
+ * DIR/security/node.pem      the key, certificate and CA certificate for inter-node TLS
+ * DIR/security/listener.pem  the same for clients; may be issued by another CA
+ * DIR/security/trusted.pem   the CA certificates that clients must trust; not secret
+ * DIR/security/advertised    the node's advertised hosts, one per line
  * </pre>
  */
 public final class NodeCertificates {
@@ -56,30 +54,37 @@ public final class NodeCertificates {
 
   private final Path directory;
 
-  /** Those of a data directory, which need not have any yet. */
+  /**
+ * Accesses the certificates of a data directory, which need not exist yet.
+ */
   public NodeCertificates(Path dataDirectory) {
     this.directory = SecuredDefaults.directory(dataDirectory);
   }
 
-  /** Where one of them is. */
+  /**
+ * Returns the path of one of the files.
+ */
   public Path file(String name) {
     return directory.resolve(name);
   }
 
-  /** Whether there is an authority, without which the others cannot be made. */
+  /**
+ * Returns whether the CA exists, which is required to issue the other certificates.
+ */
   public boolean hasAuthority() {
     return Files.exists(file(AUTHORITY_KEY));
   }
 
-  /** The cluster's authority. */
+  /**
+ * Loads the cluster's CA.
+ */
   public CertificateAuthority authority() throws IOException {
     return authority(Files.readString(file(AUTHORITY)) + Files.readString(file(AUTHORITY_KEY)));
   }
 
   /**
-   * A secret for one purpose that every node can tell, and nobody else. The cluster's own secret
-   * would not do: if the cluster began open, it was told to whoever asked.
-   */
+ * Derives a secret for the given purpose from the CA's key, so that only nodes can compute it. The cluster secret is not suitable: if the cluster was initially unsecured, anyone could request it.
+ */
   public String derive(String purpose) {
     try {
       return new ClusterSecret(Pem.of(authority().key()), Uuid.ZERO_UUID).derive(purpose);
@@ -92,18 +97,22 @@ public final class NodeCertificates {
     try {
       return new CertificateAuthority(Pem.certificates(text).getFirst(), Pem.key(text));
     } catch (GeneralSecurityException | NoSuchElementException damaged) {
-      throw new IOException("the authority in " + directory + " is damaged", damaged);
+      throw new IOException("the CA in " + directory + " is corrupt", damaged);
     }
   }
 
-  /** Begins with a new authority, for a cluster that is founded. */
+  /**
+ * Creates a new CA for a cluster that is being bootstrapped.
+ */
   public void found(String clusterId, Instant now) throws IOException {
     CertificateAuthority authority =
         CertificateAuthority.create("Milena cluster " + clusterId, now, LIFE_OF_AUTHORITY);
     begin(authority, Pem.of(List.of(authority.certificate())));
   }
 
-  /** Begins with what another node of the cluster has told. */
+  /**
+ * Stores the CA that a node of the cluster sent in its join response.
+ */
   public void join(Admission admission) throws IOException {
     begin(authority(admission.authority()), admission.trusted());
   }
@@ -115,10 +124,12 @@ public final class NodeCertificates {
     AtomicFileWriter.write(file(SecuredDefaults.TRUSTED), trusted);
     AtomicFileWriter.write(file(AUTHORITY), Pem.of(List.of(authority.certificate())));
     AtomicFileWriter.writeSecret(
-        file(AUTHORITY_KEY), Pem.of(authority.key())); // with it all are there
+        file(AUTHORITY_KEY), Pem.of(authority.key())); // last: marks completion
   }
 
-  /** What another node needs to join. */
+  /**
+ * Returns the join response for a new node, which includes the CA.
+ */
   public Admission admit(ClusterInfo cluster) {
     try {
       return new Admission(
@@ -132,13 +143,11 @@ public final class NodeCertificates {
   }
 
   /**
-   * Makes what is not there, and replaces what has lived for two thirds of its time or lacks a
-   * name. Certificates of another authority are their owner's to renew.
-   *
-   * @param hosts names and addresses by which the node is reached; empty for those it has
-   * @param isEarly whether what is not due is replaced, too, but for the authority
-   * @return the files that are new
-   */
+ * Issues missing certificates, and replaces those that are past two thirds of their validity period or lack a host name. The operator must renew certificates from another CA.
+ * @param hosts the node's host names and IP addresses; empty to keep the current ones
+ * @param isEarly whether to also replace certificates that are not due yet, except for the CA's
+ * @return the names of the files that were written
+ */
   public List<String> renew(Set<String> hosts, boolean isEarly, Instant now) throws IOException {
     List<String> made = new ArrayList<>();
     CertificateAuthority authority = authority();
@@ -170,14 +179,18 @@ public final class NodeCertificates {
         && (isEarly || isDue(current, now) || !hosts(current).containsAll(hosts));
   }
 
-  /** Whether nodes renew a certificate by themselves: those of their cluster's authority. */
+  /**
+ * Returns whether nodes renew a certificate automatically, which they do if the cluster's CA issued it.
+ */
   public static boolean isRenewed(X509Certificate certificate, CertificateAuthority authority) {
     return certificate
         .getIssuerX500Principal()
         .equals(authority.certificate().getSubjectX500Principal());
   }
 
-  /** With the same key: who trusts either certificate trusts what was issued with both. */
+  /**
+ * Renews the CA certificate with the same key, so that both the old and the new one validate all issued certificates.
+ */
   private CertificateAuthority renewAuthority(CertificateAuthority old, Instant now)
       throws IOException {
     CertificateAuthority renewed = old.renewed(now, LIFE_OF_AUTHORITY);
@@ -189,15 +202,16 @@ public final class NodeCertificates {
     return renewed;
   }
 
-  /** Remembers for what hosts a certificate of listeners must be. */
+  /**
+ * Records the hosts that a listener certificate must cover.
+ */
   void advertise(Set<String> hosts) throws IOException {
     AtomicFileWriter.write(file(ADVERTISED), String.join("\n", hosts));
   }
 
   /**
-   * The hosts at which clients are told to reach the node, and would refuse a certificate; none
-   * where the node has not started yet.
-   */
+ * Returns the advertised hosts that a certificate does not cover, and for which clients would therefore reject it. The list is empty if the node has never started.
+ */
   public List<String> advertisedWithout(X509Certificate certificate) throws IOException {
     if (!Files.exists(file(ADVERTISED))) {
       return List.of();
@@ -210,32 +224,40 @@ public final class NodeCertificates {
         .toList();
   }
 
-  /** Has listeners show another certificate, whose owner renews it. */
+  /**
+ * Installs a listener certificate that the operator provides and must renew.
+ */
   public void show(String key, String chain) throws IOException {
     AtomicFileWriter.writeSecret(file(SecuredDefaults.LISTENER), key.strip() + "\n" + chain);
   }
 
-  /** Has clients on this machine trust other authorities at listeners, too. */
+  /**
+ * Adds CA certificates to the trust store that clients on this machine use.
+ */
   public void trust(List<X509Certificate> authorities) throws IOException {
     Set<X509Certificate> trusted = new LinkedHashSet<>(certificates(SecuredDefaults.TRUSTED));
     trusted.addAll(authorities);
     AtomicFileWriter.write(file(SecuredDefaults.TRUSTED), Pem.of(List.copyOf(trusted)));
   }
 
-  /** The certificates in one of the files. */
+  /**
+ * Returns the certificates in one of the files.
+ */
   public List<X509Certificate> certificates(String name) throws IOException {
     try {
       List<X509Certificate> found = Pem.certificates(Files.readString(file(name)));
       if (found.isEmpty()) {
-        throw new IOException(file(name) + " has no certificate in it");
+        throw new IOException(file(name) + " contains no certificate");
       }
       return found;
     } catch (GeneralSecurityException damaged) {
-      throw new IOException(file(name) + " is damaged: " + damaged.getMessage(), damaged);
+      throw new IOException(file(name) + " is corrupt: " + damaged.getMessage(), damaged);
     }
   }
 
-  /** Whether two thirds of its life are over. */
+  /**
+ * Returns whether two thirds of a certificate's validity period have passed.
+ */
   static boolean isDue(X509Certificate certificate, Instant now) {
     Instant from = certificate.getNotBefore().toInstant();
     Duration life = Duration.between(from, certificate.getNotAfter().toInstant());
@@ -251,7 +273,7 @@ public final class NodeCertificates {
       }
       return hosts;
     } catch (GeneralSecurityException damaged) {
-      throw new IOException("a certificate's names cannot be read", damaged);
+      throw new IOException("cannot read the subject alternative names of a certificate", damaged);
     }
   }
 }

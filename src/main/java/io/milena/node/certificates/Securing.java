@@ -12,22 +12,25 @@ import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Sets a secured node up, before it starts, and keeps its certificates valid while it runs. */
+/**
+ * Sets up the certificates of a secured node before it starts, and renews them while it runs.
+ */
 public final class Securing {
 
   private static final Logger LOG = LoggerFactory.getLogger(Securing.class);
 
-  /** So long before it expires the owner of a certificate is reminded of it. */
+  /**
+ * How long before an operator-provided certificate expires the node starts to warn about it.
+ */
   private static final Duration OWNERS_TURN = Duration.ofDays(30);
 
   private Securing() {}
 
   /**
-   * Makes what is not there yet. Where {@code milena.secure} is not set nothing happens.
-   *
-   * @param isAlone whether the cluster has no other node: then it gets its authority here
-   * @throws StartupException when the files cannot be read or written, or the authority is missing
-   */
+ * Creates any missing keys, certificates and client settings. Does nothing unless {@code milena.secure} is set.
+ * @param isAlone whether this is the only node of the cluster, in which case it may create the CA
+ * @throws StartupException if the files cannot be read or written, or if the CA is missing
+ */
   public static void prepare(NodeConfig config, String clusterId, boolean isAlone) {
     if (!config.isSecured()) {
       return;
@@ -37,7 +40,7 @@ public final class Securing {
       if (!certificates.hasAuthority()) {
         if (!isAlone) {
           throw StartupException.wrongConfiguration(
-              "the cluster's authority is not in %s, and this node is one of several, which must have the same: copy ca.key, ca.pem and trusted.pem there from a node that has them; if none has, 'bin/milena certs init --data DIR' makes them at one"
+              "the cluster's CA is missing from %s, and all nodes of a cluster must share one CA: copy ca.key, ca.pem and trusted.pem there from a node that has them. If no node has them, create them on one node with 'bin/milena certs init --data DIR'"
                   .formatted(SecuredDefaults.directory(config.dataDirectory())));
         }
         certificates.found(clusterId, Instant.now());
@@ -53,31 +56,33 @@ public final class Securing {
     }
   }
 
-  /** Replaces what is due; the listeners find it by themselves. Reads files. */
+  /**
+ * Renews the certificates that are due, which the listeners then reload automatically. Blocks on file I/O.
+ */
   public static void renew(NodeConfig config) {
     try {
       renew(new NodeCertificates(config.dataDirectory()), Set.of(), Instant.now());
     } catch (IOException failure) {
-      LOG.warn("certificates cannot be renewed: {}", failure.getMessage());
+      LOG.warn("Cannot renew the certificates: {}", failure.getMessage());
     }
   }
 
-  /** Whether there was anything to renew. */
+  /**
+ * Renews the certificates that are due, and returns whether there were any.
+ */
   private static boolean renew(NodeCertificates certificates, Set<String> hosts, Instant now)
       throws IOException {
     List<String> made = certificates.renew(hosts, false, now);
     if (made.contains(SecuredDefaults.AUTHORITY)) {
       LOG.warn(
-          "the cluster's authority has a new certificate, as the old one expires in some years:"
-              + " until then clients need {} anew",
+          "The cluster's CA certificate was renewed because the old one expires in a few years." + " Distribute the updated {} to clients before then",
           certificates.file(SecuredDefaults.TRUSTED));
     }
     X509Certificate shown = certificates.certificates(SecuredDefaults.LISTENER).getFirst();
     Duration left = Duration.between(now, shown.getNotAfter().toInstant());
-    if (left.compareTo(OWNERS_TURN) < 0) { // else it would have been renewed
+    if (left.compareTo(OWNERS_TURN) < 0) { // our own would have been renewed by now
       LOG.warn(
-          "the certificate in {} expires in {} days, and it is yours to renew: 'bin/milena certs"
-              + " use' takes another",
+          "The certificate in {} expires in {} days and is not renewed automatically: install a" + " new one with 'bin/milena certs use'",
           certificates.file(SecuredDefaults.LISTENER),
           left.toDays());
     }

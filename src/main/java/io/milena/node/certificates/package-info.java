@@ -1,6 +1,5 @@
 /**
- * What {@code milena.secure} adds to a node: keys and certificates that it makes and renews by
- * itself, and how clients on this machine log in.
+ * Implements {@code milena.secure}: the keys and certificates that a node issues and renews automatically, and the credentials for clients on the same machine.
  */
 @org.jspecify.annotations.NullMarked
 package io.milena.node.certificates;

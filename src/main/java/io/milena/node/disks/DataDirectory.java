@@ -22,17 +22,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A node's data directory, locked for as long as the node runs, and its log directories.
- *
+ * A node's data directory and log directories, which are locked while the node runs.
  * <pre>
- * DIR/partitions/         meta.properties: whose directory it is; and unless log.dirs says otherwise,
- *                         a directory for each partition replica, and checkpoints
- * DIR/log-dirs            where the logs were when the node last served, a path a line; those in DIR
- *                         relative to it, which may be moved
- * DIR/metadata/           the metadata group's journal and snapshots
- * DIR/milena.conf         this node's own settings, see FirstStart
- * DIR/logs/milena.log     what a node started with --daemon prints
- * DIR/milena.pid, DIR/milena.ready   while a node runs
+ * DIR/partitions/         meta.properties, which identifies the owner; also the partition replicas
+ *                         and checkpoints, unless log.dirs specifies other directories
+ * DIR/log-dirs            the log directories when the node last ran, one per line; those inside
+ *                         DIR are relative, so that DIR can be moved
+ * DIR/metadata/           the journal and snapshots of the metadata quorum
+ * DIR/milena.conf         this node's own settings, see {@link io.milena.node.joining.FirstStart}
+ * DIR/logs/milena.log     the output of a node that was started with --daemon
+ * DIR/milena.pid, DIR/milena.ready   exist while a node runs
  * </pre>
  */
 public final class DataDirectory implements AutoCloseable {
@@ -44,12 +43,16 @@ public final class DataDirectory implements AutoCloseable {
   private final Path root;
   private final LogDirectory partitions;
 
-  /** Paths of {@code log.dirs}, and those of them that could be taken into use. */
+  /**
+ * All paths in {@code log.dirs}. {@link #logs} contains those that could be opened.
+ */
   private final List<Path> logPaths;
 
   private final List<LogDirectory> logs;
 
-  /** Log directories that were nobody's before this process. */
+  /**
+ * The log directories that had no owner before this process marked them.
+ */
   private final Set<LogDirectory> marked = new HashSet<>();
 
   private DataDirectory(
@@ -61,14 +64,10 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
-   * Opens the directory, which is created when it is not there, and locks it; and the log
-   * directories, if there are others. The caller must have checked them with {@link
-   * io.milena.node.settings.DataLocation#checkOwnership}, because they are marked as Milena's.
-   *
-   * @param logDirs {@code log.dirs}; empty for the one in the data directory
-   * @throws StartupException when another node uses one of them, or it or all of them cannot be
-   *     written
-   */
+ * Opens and locks the data directory and any separate log directories, creating them if necessary. The caller must have checked them with {@link io.milena.node.settings.DataLocation#checkOwnership}, because they are marked as Milena's.
+ * @param logDirs the value of {@code log.dirs}; empty to store the logs in the data directory
+ * @throws StartupException if another node uses one of the directories, or if the data directory or all log directories are not writable
+ */
   public static DataDirectory open(Path root, List<Path> logDirs) {
     LogDirectory partitions = openHome(root);
     List<Path> paths =
@@ -88,9 +87,9 @@ public final class DataDirectory implements AutoCloseable {
       }
       if (!paths.contains(partitions.path()) && !partitions.partitions().isEmpty()) {
         throw StartupException.wrongConfiguration(
-            "log.dirs does not name "
+            "log.dirs does not include "
                 + partitions.path()
-                + ", which has logs in it: name it first, and the others behind it");
+                + ", which contains logs: list it first, followed by the other directories");
       }
       return new DataDirectory(root, partitions, paths, logs);
     } catch (RuntimeException failure) {
@@ -110,7 +109,7 @@ public final class DataDirectory implements AutoCloseable {
     } catch (LogFailedException failure) {
       if (failure.getCause() instanceof DirectoryInUseException) {
         throw StartupException.inUse(
-            "another process uses data directory %s: stop it with 'bin/milena stop --data %s', or give another --data"
+            "another process uses data directory %s: stop it with 'bin/milena stop --data %s', or specify another --data"
                 .formatted(root, root),
             failure);
       }
@@ -131,7 +130,9 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  /** A directory that cannot be used costs only its replicas. */
+  /**
+ * Opens a log directory. If it is unusable, only its own replicas go offline.
+ */
   private static Optional<LogDirectory> openLogs(Path root, Path path, LogDirectory partitions) {
     if (path.equals(partitions.path())) {
       return Optional.of(partitions);
@@ -144,7 +145,7 @@ public final class DataDirectory implements AutoCloseable {
     } catch (LogFailedException failure) {
       if (failure.getCause() instanceof DirectoryInUseException) {
         throw StartupException.inUse(
-            "another process uses log directory %s: stop it, or name another in log.dirs of data directory %s"
+            "another process uses log directory %s: stop it, or specify another in log.dirs of data directory %s"
                 .formatted(path, root),
             failure);
       }
@@ -153,14 +154,13 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   private static Optional<LogDirectory> offline(Path path, String reason) {
-    LOG.error("log directory {} cannot be used, its replicas stay offline: {}", path, reason);
+    LOG.error("Log directory {} cannot be used, so its replicas stay offline: {}", path, reason);
     return Optional.empty();
   }
 
   /**
-   * Has nobody but the owner get into the directories, which are made so, but may be older or a
-   * mounted disk's: there are records and users' keys in them.
-   */
+ * Restricts the directories to their owner, because they contain records and credentials. New directories are created that way, but an existing directory or a mount point may be more permissive.
+ */
   public void closeToOthers() {
     Stream.concat(Stream.of(root), logs.stream().map(LogDirectory::path))
         .forEach(path -> {
@@ -168,8 +168,7 @@ public final class DataDirectory implements AutoCloseable {
             PrivateDirectory.close(path);
           } catch (IOException failure) {
             LOG.warn(
-                "others on this machine may be able to read {}: {}. Have it belong to the node's"
-                    + " user, with permissions 0700",
+                "Other users on this machine may be able to read {}: {}. Make the node's user its" + " owner, and set its permissions to 0700",
                 path,
                 failure.toString());
           }
@@ -178,12 +177,14 @@ public final class DataDirectory implements AutoCloseable {
 
   private static StartupException unusable(Path root, String reason, Exception cause) {
     return new StartupException(
-        "cannot use data directory %s: %s. Check that it is writable and has space, or give another --data"
+        "cannot use data directory %s: %s. Check that it is writable and has space, or specify another --data"
             .formatted(root, reason),
         cause);
   }
 
-  /** Whether a node has served with a data directory, which need not be there. */
+  /**
+ * Returns whether a node has ever completed its startup with a data directory, which need not exist.
+ */
   public static boolean hasServed(Path root) {
     return Files.exists(root.resolve(LOG_DIRS));
   }
@@ -192,39 +193,42 @@ public final class DataDirectory implements AutoCloseable {
     return root;
   }
 
-  /** Where the partition replicas' directories are. */
+  /**
+ * Returns the default directory for partition replicas.
+ */
   LogDirectory partitions() {
     return partitions;
   }
 
-  /** Where the metadata journal is. */
+  /**
+ * Returns the directory of the metadata journal.
+ */
   public Path metadata() {
     return root.resolve("metadata");
   }
 
   /**
-   * Refuses a directory whose node has served, and whose metadata is not there any more: it would
-   * begin another cluster of the same id, in which every log would be quarantined.
-   */
+ * Fails if the node has run before but its metadata is missing. It would otherwise bootstrap a new cluster with the same ID, in which every log would be quarantined.
+ */
   public void checkMetadata() {
     Path journal = metadata().resolve("events");
     if (hasServed(root) && !Files.isDirectory(journal)) {
       throw new StartupException(
-          "the metadata of this node is gone: there is no " + journal + JournalWatch.RESTORE);
+          "the metadata of this node is missing: there is no " + journal + JournalWatch.RESTORE);
     }
   }
 
-  /** Whose directory this is; empty when it is new. */
+  /**
+ * Returns the identity of the node that owns this directory, or empty if the directory is new.
+ */
   public Optional<LogDirectory.Meta> owner() {
     return partitions.meta();
   }
 
   /**
-   * Marks the data directory, and every log directory that is nobody's yet, as this node's; again
-   * when its id has changed.
-   *
-   * @param directoryId of the data directory
-   */
+ * Marks the data directory and all unowned log directories as belonging to this node. It is called again if the node ID changes.
+ * @param directoryId the ID of the data directory
+ */
   public void mark(String clusterId, int nodeId, Uuid directoryId) {
     partitions.writeMeta(new LogDirectory.Meta(clusterId, nodeId, directoryId));
     for (LogDirectory directory : logs) {
@@ -239,17 +243,15 @@ public final class DataDirectory implements AutoCloseable {
           marked.add(directory);
         }
       } catch (LogFailedException failure) {
-        LOG.warn("log directory {} was not marked: {}", directory.path(), failure.getMessage());
+        LOG.warn("Failed to write meta.properties in log directory {}: {}", directory.path(), failure.getMessage());
       }
     }
   }
 
   /**
-   * Marks all directories of a node as its own in another cluster. The data directory comes last:
-   * what is cut short is done again.
-   *
-   * @return whose it is now
-   */
+ * Assigns all of a node's directories to another cluster ID. The data directory is updated last, so that an interrupted operation is repeated.
+ * @return the new owner of the data directory
+ */
   public LogDirectory.Meta moveToCluster(LogDirectory.Meta owner, String clusterId) {
     for (LogDirectory directory : logs) {
       Optional<LogDirectory.Meta> meta = directory.meta();
@@ -264,10 +266,9 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
-   * The log directories, which are this node's.
-   *
-   * @throws StartupException when one of them is another's
-   */
+ * Returns the log directories, after verifying that they belong to this node.
+ * @throws StartupException if one belongs to another node or cluster
+ */
   public LogDirectories logDirectories(String clusterId, int nodeId) {
     List<LogDirectory> own = new ArrayList<>();
     List<Path> known = knownLogPaths();
@@ -277,7 +278,7 @@ public final class DataDirectory implements AutoCloseable {
         if (meta.isEmpty()) {
           directory.writeMeta(new LogDirectory.Meta(clusterId, nodeId, Uuid.randomUuid()));
           if (!known.isEmpty() && !known.contains(directory.path())) {
-            // A further disk: nothing can have been lost of it.
+            // This is a newly added disk, so no records can have been lost from it.
             directory.markInUse();
           }
         } else if (!meta.get().clusterId().equals(clusterId) || meta.get().nodeId() != nodeId) {
@@ -292,12 +293,12 @@ public final class DataDirectory implements AutoCloseable {
                   + nodeId
                   + " of "
                   + clusterId
-                  + ": name another in log.dirs");
+                  + ": specify another directory in log.dirs");
         }
         own.add(directory);
       } catch (LogFailedException failure) {
         LOG.error(
-            "log directory {} cannot be used, its replicas stay offline: {}",
+            "Log directory {} cannot be used, so its replicas stay offline: {}",
             directory.path(),
             failure.getMessage());
       }
@@ -306,11 +307,9 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
-   * Whether a directory that had logs of the node is neither named any more nor there: its disk was
-   * taken out, and what it had is begun anew.
-   *
-   * @throws StartupException when one that has logs is not named any more
-   */
+ * Returns whether a former log directory is no longer configured and no longer exists. Its disk was removed, and its replicas are rebuilt.
+ * @throws StartupException if a directory that still contains logs is no longer configured
+ */
   private boolean hasGivenUpDirectories() {
     List<Path> missing = knownLogPaths();
     missing.removeAll(logPaths);
@@ -318,10 +317,9 @@ public final class DataDirectory implements AutoCloseable {
     for (Path path : missing) {
       if (LogDirectory.hasLogs(path)) {
         throw StartupException.wrongConfiguration(
-            "log.dirs does not name "
+            "log.dirs does not include "
                 + path
-                + ", which has logs of this node: name it again, or move its logs elsewhere with"
-                + " kafka-reassign-partitions first; if they are to be given up, rename it");
+                + ", which contains logs of this node: add it again, or first move its logs with" + " kafka-reassign-partitions. To discard the logs, rename the directory");
       }
       if (!Files.isDirectory(path)) {
         gone.add(path);
@@ -329,8 +327,7 @@ public final class DataDirectory implements AutoCloseable {
     }
     if (!gone.isEmpty()) {
       LOG.warn(
-          "log.dirs does not name {} any more, and it is not there: replicas that were in it begin"
-              + " anew, with what other nodes have",
+          "Log directories {} are no longer in log.dirs and do not exist. Their replicas are" + " rebuilt from other nodes",
           gone);
     }
     return !gone.isEmpty();
@@ -350,7 +347,9 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  /** The node serves with its log directories: the next start expects them to be named again. */
+  /**
+ * Records the current log directories, which the next start expects to be configured again.
+ */
   void rememberLogDirectories() {
     Path file = root.resolve(LOG_DIRS);
     Path home = root.toAbsolutePath().normalize();
@@ -364,7 +363,7 @@ public final class DataDirectory implements AutoCloseable {
       }
       AtomicFileWriter.write(file, String.join("\n", lines) + "\n");
     } catch (IOException failure) {
-      LOG.warn("{} cannot be written, the next start tries it again: {}", file, failure.toString());
+      LOG.warn("Cannot write {}; the next start will retry: {}", file, failure.toString());
     }
   }
 

@@ -2,7 +2,9 @@ package io.milena.node.disks;
 
 import io.milena.node.settings.StartupException;
 
-/** What the node needs is on a disk that has failed: to try again is of no use. */
+/**
+ * Thrown if storage that the node depends on has failed, so that retrying the startup is pointless.
+ */
 public final class DisksFailedException extends StartupException {
 
   private static final long serialVersionUID = 1;

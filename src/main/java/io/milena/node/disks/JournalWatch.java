@@ -11,29 +11,28 @@ import io.milena.journal.JournalFailed;
 import io.milena.raft.LostEntriesException;
 import java.util.concurrent.CompletableFuture;
 
-/** Notices that the metadata journal of a node cannot be read, or not be written any more. */
+/**
+ * Detects that a node's metadata journal can no longer be read or written.
+ */
 public final class JournalWatch {
 
-  /** What to do about metadata that is damaged or gone, to follow what is. */
+  /**
+ * The remedy for corrupt or missing metadata, to be appended to a description of the problem.
+ */
   static final String RESTORE =
-      ". If the node still runs elsewhere ('bin/milena cluster' says where), this is a copy of its"
-          + " directory: leave it stopped, and look whether --join and milena.cluster.join name"
-          + " this node's own cluster. Else put a copy back, if there is one. Where other nodes"
-          + " have the cluster's metadata, unregister this node there, and start it with an empty"
-          + " data directory and --join; keep the old one until all records are seen to be there";
+      ". If the node is still running elsewhere ('bin/milena cluster' shows where), this is a copy" + " of its directory: leave it stopped, and check that --join and milena.cluster.join" + " refer to this node's own cluster. Otherwise restore a backup, if you have one. If other" + " nodes have the cluster's metadata, unregister this node there, and start it with an" + " empty data directory and --join. Keep the old directory until you have verified that" + " no records are missing";
 
   private JournalWatch() {}
 
   /**
-   * Begins to watch, before anything is read.
-   *
-   * @return completes with the reason, for people, once the journal has failed
-   */
+ * Starts watching. Must be called before the journal is read.
+ * @return a future that completes with a human-readable reason when the journal has failed
+ */
   public static CompletableFuture<String> start(ActorSystem<?> system) {
     CompletableFuture<String> failed = new CompletableFuture<>();
     ActorRef<JournalFailed> watch =
         system.systemActorOf(behavior(failed), "journal-watch", Props.empty());
-    // At once: by the typed event stream it would take its time.
+    // The classic event stream subscribes synchronously; the typed one would not.
     Adapter.toClassic(system)
         .eventStream()
         .subscribe(Adapter.toClassic(watch), JournalFailed.class);
@@ -56,7 +55,7 @@ public final class JournalWatch {
               + event.directory()
               + " cannot be used ("
               + event.cause().getMessage()
-              + "): repair the disk, then start it again";
+              + "): repair the disk, then restart the node";
     };
   }
 }

@@ -13,8 +13,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings the logs of a node that starts to where it can serve. That takes as long as it takes,
- * however many bytes there are; it says how far it is.
+ * Waits for the recovery of a starting node's logs, and reports its progress. There is no timeout, because the duration depends on the amount of data.
  */
 public final class LogRecovery {
 
@@ -22,17 +21,17 @@ public final class LogRecovery {
 
   private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(1);
 
-  /** The log has a line for every so many looks. */
+  /**
+ * Progress is logged once per this many checks.
+ */
   private static final int LOOKS_PER_LINE = 10;
 
   private LogRecovery() {}
 
   /**
-   * Returns once every log is open, or has failed to and the metadata group knows: others lead what
-   * is on a dead disk. The node must be registered.
-   *
-   * @throws StartupException when it is interrupted
-   */
+ * Returns when every log is either open or has been reported to the metadata quorum as offline, so that other nodes lead the partitions of a failed disk. The node must be registered.
+ * @throws StartupException if the thread is interrupted
+ */
   public static void run(LocalReplicas replicas, DataDirectory data, StartingFile starting) {
     replicas.removeStrays();
     await(
@@ -47,7 +46,7 @@ public final class LogRecovery {
     await(
         replicas.reportOffline(),
         starting,
-        () -> "telling the metadata group which replicas are offline");
+        () -> "reporting offline replicas to the metadata quorum");
   }
 
   private static void await(

@@ -13,7 +13,9 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** A node's log directories and replicas, as the handlers ask for them. */
+/**
+ * Exposes a node's log directories and replicas to the request handlers.
+ */
 public record NodeLogDirectories(LogDirectories directories, LocalReplicas replicas)
     implements io.milena.wire.handler.nodes.LogDirectories {
 
@@ -37,7 +39,7 @@ public record NodeLogDirectories(LogDirectories directories, LocalReplicas repli
             store.getUsableSpace(),
             directories.isCordoned(path));
       } catch (IOException e) {
-        // It has just failed.
+        // The directory has just failed, and is reported as such below.
       }
     }
     return new LogDirectory(

@@ -9,19 +9,25 @@ import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Set;
 
-/** Directories into which their owner alone gets, whatever the permissions of what is in them. */
+/**
+ * Manages directories that only their owner can access, regardless of the permissions of the files in them.
+ */
 final class PrivateDirectory {
 
   private static final String PERMISSIONS = "rwx------";
 
   private PrivateDirectory() {}
 
-  /** Makes one, and those above it, where there is none. */
+  /**
+ * Creates a private directory and any missing parents.
+ */
   static void create(Path directory) throws IOException {
     Files.createDirectories(directory, AtomicFileWriter.permissions(directory, PERMISSIONS));
   }
 
-  /** Makes one of a directory that others may get into. */
+  /**
+ * Restricts an existing directory to its owner.
+ */
   static void close(Path directory) throws IOException {
     var view = Files.getFileAttributeView(directory, PosixFileAttributeView.class);
     Set<PosixFilePermission> wanted = PosixFilePermissions.fromString(PERMISSIONS);

@@ -8,27 +8,33 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * {@code DIR/milena.starting}: what a node is doing whose start takes a while, a {@code key=value}
- * a line. By it {@code bin/milena} knows whether to wait; a quick start has none.
- *
+ * The file {@code DIR/milena.starting}, which reports the progress of a slow startup as {@code key=value} lines. {@code bin/milena} reads it to decide whether to keep waiting. A fast startup does not write it.
  * <pre>
- *   pid=4711
- *   awaits=itself            or others: it cannot serve before other nodes run
- *   doing=opening the partition logs: 4000 of 20000
+ * pid=4711
+ * awaits=itself            or "others" if the node cannot serve until other nodes run
+ * doing=opening the partition logs: 4000 of 20000
  * </pre>
  */
 public final class StartingFile {
 
   private static final Logger LOG = LoggerFactory.getLogger(StartingFile.class);
 
-  /** In the data directory. */
+  /**
+ * The name of the file in the data directory.
+ */
   public static final String NAME = "milena.starting";
 
-  /** Who has to do something before the node serves. */
+  /**
+ * What the startup is waiting for.
+ */
   public enum Awaits {
-    /** The node: it will serve once it is through. */
+    /**
+ * The node's own work. It will become ready without intervention.
+ */
     ITSELF,
-    /** Other nodes, which may not have been started. */
+    /**
+ * Other nodes, which may not have been started.
+ */
     OTHERS
   }
 
@@ -36,20 +42,17 @@ public final class StartingFile {
   private boolean hasEnded;
 
   /**
-   * Of one start.
-   *
-   * @param directory the node's data directory
-   */
+ * Creates the progress file for one startup.
+ * @param directory the node's data directory
+ */
   public StartingFile(Path directory) {
     this.directory = directory;
   }
 
   /**
-   * Says it in place of what was said before; nothing once the start has ended. A start goes on
-   * where that fails. Any thread.
-   *
-   * @param doing for people, on one line
-   */
+ * Replaces the reported status, unless the startup has ended. A failure to write does not affect the startup. May be called from any thread.
+ * @param doing a human-readable, single-line description of the current step
+ */
   public synchronized void write(Awaits awaits, String doing) {
     if (hasEnded) {
       return;
@@ -64,17 +67,19 @@ public final class StartingFile {
                   awaits == Awaits.ITSELF ? "itself" : "others",
                   doing.replace('\n', ' ')));
     } catch (IOException failure) {
-      LOG.debug("{} cannot be written: {}", file, failure.toString());
+      LOG.debug("Cannot write {}: {}", file, failure.toString());
     }
   }
 
-  /** The start has ended, in whatever way. */
+  /**
+ * Deletes the file after the startup has succeeded or failed.
+ */
   public synchronized void end() {
     hasEnded = true;
     try {
       Files.deleteIfExists(directory.resolve(NAME));
     } catch (IOException failure) {
-      LOG.debug("{} cannot be removed from {}: {}", NAME, directory, failure.toString());
+      LOG.debug("Cannot delete {} from {}: {}", NAME, directory, failure.toString());
     }
   }
 }

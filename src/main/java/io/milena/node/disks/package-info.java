@@ -1,6 +1,5 @@
 /**
- * A node's data directory and log directories: locks, recovery at the start, and what their failure
- * ends.
+ * Manages a node's data directory and log directories: locking, recovery at startup, and the handling of disk failures.
  */
 @NullMarked
 package io.milena.node.disks;

@@ -18,17 +18,15 @@ import java.util.UUID;
 import org.apache.kafka.common.Uuid;
 
 /**
- * Which node of which cluster this is: what its data directory says, or for a new directory what
- * {@link ClusterSearch} finds.
- *
- * @param nodeId this node
- * @param isIdChosen whether nobody but this class has settled on the id: then another will do
- * @param clusterId of the cluster
- * @param secret that its nodes know each other by
- * @param directoryId of the data directory
- * @param founder whether the node began as the only voter of a new cluster
- * @param copyOf the cluster of which this one is a copy, if it has begun so
- * @param known the nodes of the cluster as far as known, itself included or not
+ * The identity of this node and its cluster. It is read from the data directory or, for a new directory, determined by {@link ClusterSearch}.
+ * @param nodeId the ID of this node
+ * @param isIdChosen whether the ID was chosen automatically and is not registered yet, so that it can be replaced if it is taken
+ * @param clusterId the ID of the cluster
+ * @param secret the secret with which the nodes authenticate each other
+ * @param directoryId the ID of the data directory
+ * @param founder whether this node bootstrapped the cluster as its only voter
+ * @param copyOf the ID of the original cluster, if this one started as a copy
+ * @param known the known nodes of the cluster, which may include this one
  */
 public record Belonging(
     int nodeId,
@@ -40,23 +38,28 @@ public record Belonging(
     Optional<Uuid> copyOf,
     List<ClusterInfo.Member> known) {
 
-  /** Node id of a data directory that is used for the first time, when none is configured. */
+  /**
+ * The ID of a node that bootstraps a cluster, if none is configured.
+ */
   private static final int FIRST_NODE_ID = 1;
 
   private static final String CLUSTER_ID = "milena.cluster.id";
 
   /**
-   * For a node that knows its cluster, and can do without an answer. Others that are starting too
-   * accept the connection, and answer only once they serve.
-   */
+ * A short timeout for a node that already knows its cluster and does not depend on a response. Other starting nodes accept the connection, but only respond once they are ready.
+ */
   private static final int OWNER_ASK_TIMEOUT_MS = 1_000;
 
-  /** Whether there is another node that this one may have to find. */
+  /**
+ * Returns whether the cluster has other nodes that this one may have to find.
+ */
   public boolean hasOthers() {
     return known.stream().anyMatch(node -> node.nodeId() != nodeId);
   }
 
-  /** Where the cluster had this node last, as far as known. */
+  /**
+ * Returns this node's last known address in the cluster.
+ */
   public Optional<ClusterAddress> lastAddress() {
     return known.stream()
         .filter(node -> node.nodeId() == nodeId)
@@ -66,11 +69,9 @@ public record Belonging(
   }
 
   /**
-   * Finds out, looking for the cluster for as long as it takes where the directory is new; and
-   * marks a new directory.
-   *
-   * @throws StartupException for a directory of another node or cluster
-   */
+ * Determines the identity. For a new data directory, it searches for the cluster without a timeout, and then marks the directory.
+ * @throws StartupException if the directory belongs to another node or cluster
+ */
   public static Belonging of(NodeConfig config, DataDirectory data) {
     Optional<LogDirectory.Meta> owner = data.owner();
     if (owner.isPresent()) {
@@ -110,7 +111,7 @@ public record Belonging(
     if (cluster.isPresent()) {
       write(data, KnownNodes.of(false, cluster.get(), Optional.empty()));
     } else if (read(data).isPresent()) {
-      // Of a cluster that the node was about to join when it ended, and that is not there any more.
+      // Discard the nodes of a cluster that an earlier start was about to join, and that is gone.
       write(data, new KnownNodes(true, List.of(), null));
     }
     found.mark(data);
@@ -118,9 +119,8 @@ public record Belonging(
   }
 
   /**
-   * {@code milena.cluster.id}, for who wants to know it ahead. Kafka's are UUIDs, but people name
-   * their clusters, too.
-   */
+ * Returns the ID for a new cluster, which is random unless {@code milena.cluster.id} is set. Kafka's cluster IDs are UUIDs, but some users specify a name, from which a UUID is then derived.
+ */
   private static Uuid newClusterId(NodeConfig config) {
     if (!config.akka().hasPath(CLUSTER_ID)) {
       return Uuid.randomUuid();
@@ -134,7 +134,9 @@ public record Belonging(
     }
   }
 
-  /** The metadata group would refuse it too; but nobody can answer a node that has its own id. */
+  /**
+ * Fails if another node has the configured ID. The metadata quorum would reject it too, but could not route its response to a node with a duplicate ID.
+ */
   private static void refuseIdOfAnother(NodeConfig config, ClusterInfo cluster, int id) {
     for (ClusterInfo.Member node : cluster.nodes()) {
       if (node.nodeId() == id) {
@@ -143,10 +145,7 @@ public record Belonging(
                 + id
                 + " belongs to the node at "
                 + node.address()
-                + ", with another data directory: give this node another "
-                + idSetting(config)
-                + ", or unregister that one first if it is gone for good (kafka-cluster.sh"
-                + " unregister --id "
+                + ", which has another data directory: give this node another " + idSetting(config) + ", or unregister that node first if it is permanently gone (kafka-cluster.sh" + " unregister --id "
                 + id
                 + ")");
       }
@@ -157,7 +156,9 @@ public record Belonging(
     data.mark(clusterId.toString(), nodeId, directoryId);
   }
 
-  /** The same directory under another node id: the one that was chosen is another node's. */
+  /**
+ * Assigns a new node ID to the data directory, because the automatically chosen one is taken.
+ */
   public Belonging withAnotherId(NodeConfig config, DataDirectory data) {
     ClusterInfo cluster = ClusterSearch.ofMember(config, secret).join();
     Belonging other =
@@ -175,9 +176,8 @@ public record Belonging(
   }
 
   /**
-   * A copy of a cluster's directories that is to be a cluster of its own gets that one's id, and
-   * forgets where the nodes of the original are. Nothing that it says can reach those then.
-   */
+ * Gives a copied data directory the new cluster ID, if one is configured for the copy. It also forgets the addresses of the original nodes, so that the copy cannot contact them.
+ */
   private static LogDirectory.Meta copied(
       NodeConfig config, DataDirectory data, LogDirectory.Meta owner) {
     Optional<String> copy = config.cluster().copy().map(Uuid::toString);
@@ -201,17 +201,17 @@ public record Belonging(
                   + owner.nodeId()
                   + ", but "
                   + idSetting(config)
-                  + " says "
+                  + " is "
                   + id
                   + ": start node "
                   + id
-                  + " on its own directory, or drop the setting");
+                  + " on its own directory, or remove the setting");
         });
     Uuid clusterId = Uuid.fromString(owner.clusterId());
     Optional<KnownNodes> known = read(data);
     List<ClusterInfo.Member> members = known.map(KnownNodes::members).orElse(List.of());
     ClusterSecret secret = ownedSecret(config, data, clusterId);
-    // Until a secured node has made its certificates, it would ask without TLS.
+    // A secured node without certificates would send the request without TLS.
     Optional<ClusterInfo> asked =
         config.isSecured() && config.security().ofNodes() == null
             ? Optional.empty()
@@ -222,7 +222,7 @@ public record Belonging(
               + data.root()
               + " belongs to cluster "
               + clusterId
-              + ", but the nodes to join are of cluster "
+              + ", but the nodes to join belong to cluster "
               + asked.get().clusterId()
               + ": join with an empty --data directory, or start without --join");
     }
@@ -241,13 +241,15 @@ public record Belonging(
       NodeConfig config, DataDirectory data, ClusterInfo joined) {
     if (joined.secret().isEmpty() && config.cluster().secret().isEmpty()) {
       throw StartupException.wrongConfiguration(
-          "cluster %s has a secret, which joining nodes must know: set %s to what its nodes have"
+          "cluster %s has a secret, which joining nodes must know: set %s to the same value as on its nodes"
               .formatted(joined.clusterId(), ClusterSettings.SECRET));
     }
     return keep(config, data, joined.secret(), joined.clusterId());
   }
 
-  /** One that is configured is not kept: it may change, at all nodes at once. */
+  /**
+ * Stores the secret, unless it is configured. A configured secret may be changed, on all nodes at once.
+ */
   private static ClusterSecret keep(
       NodeConfig config, DataDirectory data, String secret, Uuid clusterId) {
     Optional<String> configured = config.cluster().secret();
@@ -262,7 +264,9 @@ public record Belonging(
     }
   }
 
-  /** A cluster that is older than its secret has its id in its place, at all of its nodes. */
+  /**
+ * Loads the secret. All nodes of a cluster that predates secrets use the cluster ID instead.
+ */
   private static ClusterSecret ownedSecret(NodeConfig config, DataDirectory data, Uuid clusterId) {
     try {
       Optional<String> kept = SecretFile.read(data.metadata());

@@ -27,7 +27,9 @@ import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Asks the nodes that a node is to join for their cluster, or founds one together with them. */
+/**
+ * Discovers the cluster through the configured join addresses, or bootstraps a new cluster together with the nodes at those addresses.
+ */
 final class ClusterSearch {
 
   private static final Logger LOG = LoggerFactory.getLogger(ClusterSearch.class);
@@ -36,15 +38,16 @@ final class ClusterSearch {
 
   private static final int ASK_TIMEOUT_MS = 2_000;
 
-  /** An answer that comes too late has used the token up. */
+  /**
+ * This timeout is long, because the token is consumed even if the response arrives too late.
+ */
   private static final int ENTER_TIMEOUT_MS = 15_000;
 
   private static final Duration ASK_INTERVAL = Duration.ofMillis(200);
 
   /**
-   * For so long only a cluster is looked for. Most nodes that start have one to join, or one that
-   * is starting too: it should not be held up.
-   */
+ * For this long, the node only searches for an existing cluster. Most nodes have a cluster to join that is running or starting, and it should not be delayed.
+ */
   private static final Duration NEWCOMERS_AFTER = Duration.ofSeconds(1);
 
   private static final Duration FIRST_PROGRESS = Duration.ofSeconds(2);
@@ -56,12 +59,16 @@ final class ClusterSearch {
   private final List<HostPort> names;
   private final long begunNanos = System.nanoTime();
 
-  /** What other nodes hear that look for a cluster too. */
+  /**
+ * The state that this node reports to other nodes that are also searching for a cluster.
+ */
   private volatile Newcomer self = Newcomer.begin();
 
   private long nextReportNanos = begunNanos + FIRST_PROGRESS.toNanos();
 
-  /** For a node without data. */
+  /**
+ * Creates a search for a node without data.
+ */
   ClusterSearch(NodeConfig config) {
     this(
         config,
@@ -69,9 +76,12 @@ final class ClusterSearch {
             config.security().betweenNodes(), SaslSettings.ofNewcomer(config)));
   }
 
-  /** For a node of a cluster that has this secret. */
+  /**
+ * Creates a search for a node that already belongs to the cluster with this secret.
+ */
   static ClusterSearch ofMember(NodeConfig config, ClusterSecret secret) {
-    // Where nodes are not let in by a token, another cluster is to say that it is another.
+    // In an unsecured cluster, connect without the secret, so that a different cluster reports its
+    // ID.
     return config.isSecured()
         ? new ClusterSearch(config, PrivateClient.ofNode(config.security().betweenNodes(), secret))
         : new ClusterSearch(config);
@@ -84,7 +94,9 @@ final class ClusterSearch {
     this.names = config.cluster().join().stream().distinct().toList();
   }
 
-  /** Asks each of them for its cluster, until one answers; gives up after the last. */
+  /**
+ * Queries each join address once, and returns the first response.
+ */
   Optional<ClusterInfo> askOnce(int timeoutMs) {
     for (HostPort name : names) {
       try {
@@ -96,23 +108,24 @@ final class ClusterSearch {
     return Optional.empty();
   }
 
-  /** Asks for the cluster for as long as it takes. */
+  /**
+ * Queries the join addresses until one responds.
+ */
   ClusterInfo join() {
     while (true) {
       Optional<ClusterInfo> cluster = askOnce(ASK_TIMEOUT_MS);
       if (cluster.isPresent()) {
         return cluster.get();
       }
-      report("none of these nodes answers: it must be the Kafka listener of a running one");
+      report("none of these nodes responds: each address must be the Kafka listener of a running node");
       pause();
     }
   }
 
   /**
-   * Has a secured cluster let this node in, for as long as it takes.
-   *
-   * @throws StartupException when it does not
-   */
+ * Joins a secured cluster, retrying until a node responds.
+ * @throws StartupException if the cluster rejects this node
+ */
   ClusterInfo enter(Entrance entrance) {
     while (true) {
       String obstacle = "";
@@ -129,10 +142,9 @@ final class ClusterSearch {
   }
 
   /**
-   * Finds the cluster, for as long as it takes; for a node without data.
-   *
-   * @return the cluster to join; empty when this node founds it
-   */
+ * Searches for the cluster of a node without data, without a timeout.
+ * @return the cluster to join, or empty if this node must bootstrap it
+ */
   Optional<ClusterInfo> joinOrFound() {
     if (names.isEmpty()) {
       return Optional.empty();
@@ -156,7 +168,8 @@ final class ClusterSearch {
             return Optional.of(cluster(name, ASK_TIMEOUT_MS));
           } catch (IOException notNow) {
             LOG.debug("{}", notNow.getMessage());
-            // A newcomer closes the connection. Who keeps it is a node that will serve.
+            // A bootstrap candidate closes the connection. A node that keeps it open is starting
+            // up.
             boolean mayBeNew = !(notNow.getCause() instanceof SocketTimeoutException);
             answers.put(name.toString(), mayBeNew ? newcomer(name) : Optional.empty());
           }
@@ -164,7 +177,7 @@ final class ClusterSearch {
         Newcomer now = self.after(answers.values());
         self = now;
         if (now.founds(answers.values())) {
-          LOG.info("all of {} are new: this node founds their cluster", names);
+          LOG.info("All of {} are new nodes, so this node bootstraps the cluster", names);
           return Optional.empty();
         }
         report(now.obstacle(answers));
@@ -173,7 +186,9 @@ final class ClusterSearch {
     }
   }
 
-  /** What answers others at each listener, as any of them may be a name to join. */
+  /**
+ * The temporary servers that respond to other candidates. There is one on each listener, because any of them may be a join address.
+ */
   private record Listening(List<PrivateServer> servers, ServerPlugins plugins)
       implements AutoCloseable {
     @Override
@@ -197,7 +212,7 @@ final class ClusterSearch {
       } catch (IOException failure) {
         listening.close();
         throw StartupException.inUse(
-            "cannot listen on %s (%s): stop what uses it, or choose another address with --kafka HOST:PORT"
+            "cannot listen on %s (%s): stop the process that uses it, or choose another address with --kafka HOST:PORT"
                 .formatted(address, failure.getMessage()),
             failure);
       }

@@ -23,7 +23,9 @@ import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Map;
 
-/** How a node gets into a secured cluster: by a token that was made there. */
+/**
+ * Joins a secured cluster with a join token that the cluster has issued.
+ */
 final class Entrance {
 
   private static final short VERSION = 0;
@@ -37,16 +39,13 @@ final class Entrance {
   }
 
   /**
-   * For a node without data.
-   *
-   * @throws StartupException when it has no token
-   */
+ * Creates the client for a node without data.
+ * @throws StartupException if no valid token is configured
+ */
   static Entrance of(NodeConfig config) {
     if (!config.akka().hasPath(ClusterSettings.TOKEN)) {
       throw StartupException.wrongConfiguration(
-          "a secured cluster lets in who has a token: make one with 'bin/milena token' on a node of"
-              + " it, and start this one with MILENA_TOKEN=... in the environment. To found a"
-              + " cluster, start its first node without --join, or with --join none");
+          "joining a secured cluster requires a token: create one with 'bin/milena token' on one of" + " its nodes, and start this node with MILENA_TOKEN=... in the environment. To bootstrap" + " a new cluster, start its first node without --join, or with --join none");
     }
     try {
       return new Entrance(
@@ -54,23 +53,22 @@ final class Entrance {
           new NodeCertificates(config.dataDirectory()));
     } catch (IllegalArgumentException wrong) {
       throw StartupException.wrongConfiguration(
-          "the token (MILENA_TOKEN) is not one: " + wrong.getMessage(), wrong);
+          "the token (MILENA_TOKEN) is invalid: " + wrong.getMessage(), wrong);
     }
   }
 
   /**
-   * Uses the token up. The node has the cluster's authority then.
-   *
-   * @param name Kafka listener of a node of the cluster
-   * @throws IOException when there is no answer: another node may give one
-   * @throws StartupException when it is not let in
-   */
+ * Redeems the token, and stores the cluster's CA.
+ * @param name the Kafka listener of a node of the cluster
+ * @throws IOException if that node does not respond; the caller may try another
+ * @throws StartupException if the cluster rejects this node
+ */
   ClusterInfo enter(HostPort name, int timeoutMs) throws IOException {
     InetSocketAddress address = new InetSocketAddress(name.host(), name.port());
     X509Certificate authority = ShownCertificates.at(address, timeoutMs).getLast();
     if (!JoinToken.fingerprint(authority).equals(token.fingerprint())) {
       throw StartupException.wrongConfiguration(
-          "%s is not of the cluster that the token is for, or somebody answers in its place: check --join, or make a token with 'bin/milena token' at that very node"
+          "%s does not belong to the cluster that issued the token, or is being impersonated: check --join, or create a token with 'bin/milena token' on that node"
               .formatted(name));
     }
     TlsContext trusting =
@@ -86,7 +84,7 @@ final class Entrance {
                 .ask(address, PrivateApi.JOIN, VERSION, request(), timeoutMs));
     if (!admission.refusal().isEmpty()) {
       throw StartupException.wrongConfiguration(
-          "%s does not let this node in: %s".formatted(name, admission.refusal()));
+          "%s rejected the join request: %s".formatted(name, admission.refusal()));
     }
     certificates.join(admission);
     return admission.cluster().orElseThrow();

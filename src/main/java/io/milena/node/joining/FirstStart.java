@@ -18,9 +18,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What the command line of a node's first start says of where the node is: kept as {@code
- * DIR/milena.conf}, which bin/milena reads at every start, so that the node comes back there
- * without being told again. What it says of how the node works holds for that start only.
+ * Saves the identity and address options of a node's first start in {@code DIR/milena.conf}. {@code bin/milena} reads that file on every start, so the options need not be repeated. All other options apply to one start only.
  */
 public final class FirstStart {
 
@@ -28,7 +26,9 @@ public final class FirstStart {
 
   private static final String FILE = "milena.conf";
 
-  /** Settings that are kept where {@code -o} gives them. */
+  /**
+ * The settings that are saved if they are specified with {@code -o}.
+ */
   private static final Set<String> KEPT =
       Set.of(
           "node.id",
@@ -55,11 +55,10 @@ public final class FirstStart {
   }
 
   /**
-   * Looks before the node starts.
-   *
-   * @param isSecured whether its listeners are encrypted
-   * @return empty where the node has served before, has a file already, or there is nothing to keep
-   */
+ * Determines what to save. Must be called before the node starts.
+ * @param isSecured whether the listeners use TLS
+ * @return empty if the node has run before, the file already exists, or there is nothing to save
+ */
   public static Optional<FirstStart> of(StartOptions options, boolean isSecured) {
     Path file = options.dataDirectory().resolve(FILE);
     Map<String, String> settings =
@@ -90,23 +89,26 @@ public final class FirstStart {
           settings.put("milena.cluster.port", Integer.toString(address.port()));
         });
     options.join().ifPresent(addresses -> settings.put("milena.cluster.join", addresses));
-    // Founding is for once: whoever empties the directory is to think again.
+    // Do not save "--join none": a node whose directory was emptied must not bootstrap again
+    // unasked.
     settings.remove("milena.cluster.join", ClusterSettings.JOIN_NONE);
     return settings;
   }
 
-  /** The node serves: from now on it is found there. */
+  /**
+ * Writes the file. Called when the node is ready.
+ */
   public void keep() {
     StringBuilder text = new StringBuilder();
-    text.append("# Where this node is, from the command line of its first start; yours to edit. It")
-        .append(" wins over config/milena.conf, --config and the command line over it.\n");
+    text.append("# This node's addresses, saved from its first start. You may edit this file. It")
+        .append(" overrides config/milena.conf; --config and the command line override it.\n");
     settings.forEach((name, value) ->
         text.append(name).append(" = ").append(ConfigUtil.quoteString(value)).append('\n'));
     try {
       AtomicFileWriter.write(file, text.toString());
     } catch (IOException failure) {
       LOG.warn(
-          "{} cannot be written ({}): the next start must name this node's addresses again",
+          "Cannot write {} ({}): specify this node's addresses again on the next start",
           file,
           failure.toString());
     }

@@ -22,9 +22,7 @@ import org.apache.kafka.common.security.scram.ScramCredential;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who can log in to a cluster that has no users yet: else nobody could make the first. They are in
- * the file that {@code milena.users.file} names, NAME=PASSWORD a line, and are made before the node
- * serves anybody. {@link FormattedUsers} adds those of {@code kafka-storage format}.
+ * The initial users of a cluster, without which nobody could authenticate to create one. They are read as NAME=PASSWORD lines from the file in {@code milena.users.file}, and are created before the node serves requests. {@link FormattedUsers} adds those of {@code kafka-storage format}.
  */
 public final class FirstUsers {
 
@@ -33,11 +31,9 @@ public final class FirstUsers {
   private FirstUsers() {}
 
   /**
-   * With credentials for both SCRAM mechanisms; none where the setting is not there, but in a
-   * secured cluster always the administrator.
-   *
-   * @throws StartupException if the file cannot be read
-   */
+ * Returns the initial users, with credentials for both SCRAM mechanisms. In a secured cluster they always include the administrator.
+ * @throws StartupException if the file cannot be read
+ */
   public static List<ScramChange> of(NodeConfig config) {
     Properties passwords = new Properties();
     if (config.isSecured()) {

@@ -18,9 +18,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks the other nodes what became of this one while it hears nothing of the metadata leader. A
- * node that the others have removed from their cluster may never be told: they send it nothing any
- * more by Akka's remoting, the entry that fenced it neither. Their Kafka listeners answer.
+ * Queries other nodes about this node's status while it has no contact with the metadata leader. A node that was removed from the cluster may never be notified, because the others no longer send it anything over Akka remoting, not even the entry that fenced it. Their Kafka listeners still respond.
  */
 public final class LostContact {
 
@@ -28,7 +26,9 @@ public final class LostContact {
 
   private static final int ASK_TIMEOUT_MS = 1_000;
 
-  /** While contact is lost, or about to be. */
+  /**
+ * The check interval while contact is lost or about to be lost.
+ */
   private static final Duration LOOK_INTERVAL = Duration.ofMillis(200);
 
   private final ActorSystem<?> system;
@@ -62,13 +62,12 @@ public final class LostContact {
   }
 
   /**
-   * Begins to look, until the actor system ends.
-   *
-   * @param client asks the others
-   * @param lostFor for how long nothing must have been heard
-   * @param onLost run whenever contact has just been lost; quick
-   * @param givenUp completed with the reason once a node says that this one was given up
-   */
+ * Starts checking, until the actor system terminates.
+ * @param client the client for inter-node requests
+ * @param lostFor the time without contact after which it counts as lost
+ * @param onLost called each time contact is lost; must not block
+ * @param givenUp completed with the reason when another node reports that this one was removed
+ */
   public static void watch(
       ActorSystem<?> system,
       MetadataMember metadata,
@@ -82,7 +81,9 @@ public final class LostContact {
         .lookLater();
   }
 
-  /** Not before contact can be lost: an idle node is paid for by how often it wakes up. */
+  /**
+ * Schedules the next check for the earliest time at which contact can be lost, because wakeups dominate the CPU cost of an idle node.
+ */
   private void lookLater() {
     Duration left = metadata.timeUntilCutOffFor(lostFor).plusMillis(1);
     Duration delay = left.compareTo(LOOK_INTERVAL) > 0 ? left : LOOK_INTERVAL;
@@ -127,7 +128,7 @@ public final class LostContact {
                     ASK_TIMEOUT_MS));
         Optional<String> reason = cluster.hasGivenUp(nodeId, nodeEpoch, ClusterInfo.of(image));
         if (reason.isPresent()) {
-          givenUp.complete(reason.get() + ", as node " + node.id() + " says");
+          givenUp.complete(reason.get() + ", according to node " + node.id());
           return;
         }
       } catch (IOException notNow) {

@@ -8,20 +8,20 @@ import java.util.Set;
 import java.util.function.IntFunction;
 import java.util.function.Predicate;
 
-/** Says whom a node waits for while the metadata group does not answer it. */
+/**
+ * Describes which voters a node is waiting for while the metadata quorum does not respond.
+ */
 final class MissingVoters {
 
   private MissingVoters() {}
 
   /**
-   * One sentence or two, for people.
-   *
-   * @param voters of the metadata group, as this node last knew them; none where it has no metadata
-   *     yet
-   * @param self this node, which runs
-   * @param known where a node is, or was last
-   * @param isInUse whether anything listens at an address
-   */
+ * Returns a human-readable description.
+ * @param voters the last known voters of the metadata quorum; empty if this node has no metadata yet
+ * @param self the ID of this node, which is running
+ * @param known returns the last known address of a node
+ * @param isInUse tests whether anything listens at an address
+ */
   static String describe(
       Set<Integer> voters,
       int self,
@@ -37,8 +37,8 @@ final class MissingVoters {
     int majority = voters.size() / 2 + 1;
     int needed = majority - (voters.size() - missing.size());
     return missing.isEmpty() || needed <= 0
-        ? "the metadata group has no leader yet that answers"
-        : "the metadata group needs %d more of %s. Start them too; 'bin/milena start --nodes N --data DIR' starts all of one machine at once. Nodes that are elsewhere now are found by --join HOST:PORT,... with their Kafka listeners"
+        ? "the metadata quorum has no reachable leader yet"
+        : "the metadata quorum needs %d more of %s. Start them too; 'bin/milena start --nodes N --data DIR' starts all nodes of one machine at once. If nodes have moved, specify their Kafka listeners with --join HOST:PORT,..."
             .formatted(needed, String.join(", ", missing));
   }
 }

@@ -14,18 +14,11 @@ import java.util.function.Predicate;
 import org.apache.kafka.common.Uuid;
 
 /**
- * What a node without a cluster says to others that look for one too, and when it may found one.
- *
- * <p>Nodes that are started with the same names to join and have no data found a cluster together:
- * all of them must be there, and agree who they are. Then the one with the smallest token founds
- * it, and the others join. Whoever has data does not answer as a newcomer, and a name without an
- * answer may be such a node: so nobody founds while one is missing. Never do two of them found: the
- * groups that they go by have both of them in it, and one smallest token; and a token ends with its
- * process, so that a node that was started again is not taken for the one that was counted on.
- *
- * @param token this process, for as long as it looks for a cluster
- * @param group the tokens of all nodes that it is to join and its own, as it last found them; empty
- *     while one is missing
+ * The state that a node without a cluster reports to other such nodes, and the rule that decides which of them bootstraps the cluster.
+ * <p>Nodes without data that are started with the same join addresses bootstrap a cluster together. All of them must be reachable and agree on the set of candidates. The one with the smallest token then bootstraps the cluster, and the others join it. A node with data does not respond as a candidate, and an address that does not respond may be such a node, so no node bootstraps while one is missing.
+ * <p>Two candidates never both bootstrap, because their agreed group contains both of them and has only one smallest token. A token is valid for one process only, so a restarted node is not mistaken for the candidate that the others agreed on.
+ * @param token identifies this process while it searches for a cluster
+ * @param group the last observed tokens of all join addresses, plus this node's own; empty while one is missing
  */
 public record Newcomer(Uuid token, Set<Uuid> group) {
 
@@ -37,33 +30,32 @@ public record Newcomer(Uuid token, Set<Uuid> group) {
     group = Set.copyOf(group);
   }
 
-  /** A process that has not asked anybody yet. */
+  /**
+ * Returns the initial state, with a new token.
+ */
   static Newcomer begin() {
     return new Newcomer(Uuid.randomUuid(), Set.of());
   }
 
   /**
-   * What this node says from now on.
-   *
-   * @param answers of every name to join, which may be the node's own; empty where no newcomer
-   *     answered
-   */
+ * Returns this node's state after a round of requests.
+ * @param answers the response from each join address, which may include this node's own; empty where no candidate responded
+ */
   public Newcomer after(Collection<Optional<Newcomer>> answers) {
     Set<Uuid> found = new HashSet<>();
     answers.forEach(answer -> answer.ifPresent(newcomer -> found.add(newcomer.token)));
-    // Two names of one node leave it open who the other was meant to be.
+    // If two addresses lead to the same node, it is unknown which other node was intended.
     boolean isComplete = found.size() == answers.size();
     found.add(token);
     return new Newcomer(token, isComplete ? found : Set.of());
   }
 
   /**
-   * Whether this node founds the cluster; to be asked once others can hear what it says now.
-   *
-   * @param answers those that {@link #after} made this of
-   */
+ * Returns whether this node bootstraps the cluster. It must only be called after this state has been published to the other nodes.
+ * @param answers the responses that were passed to {@link #after}
+ */
   public boolean founds(Collection<Optional<Newcomer>> answers) {
-    // A node that is to join only itself may have lost the disk on which the others knew it.
+    // A node whose only join address is its own may be a member that has lost its disk.
     return group.size() > 1
         && answers.stream().allMatch(answer -> answer.filter(this::agrees).isPresent())
         && token.equals(Collections.min(group));
@@ -74,28 +66,25 @@ public record Newcomer(Uuid token, Set<Uuid> group) {
   }
 
   /**
-   * What keeps the cluster from being founded, and what to do, for people: one clause or more.
-   *
-   * @param answers by name, those that {@link #after} made this of
-   */
+ * Returns a human-readable description of what prevents the bootstrap, and of the remedy.
+ * @param answers the responses that were passed to {@link #after}, by address
+ */
   String obstacle(Map<String, Optional<Newcomer>> answers) {
     List<String> silent = names(answers, answer -> answer.isEmpty());
     if (!silent.isEmpty()) {
-      return "no answer yet from " + String.join(", ", silent) + ": Milena must run there";
+      return "no response yet from " + String.join(", ", silent) + ": Milena must be running there";
     }
     if (group.size() == 1) {
-      return "that is only this node: name the others too, or found a cluster of one with --join"
-          + " none";
+      return "that is only this node: list the other nodes too, or bootstrap a single-node cluster with" + " --join none";
     }
     if (group.isEmpty()) {
-      return "some of these names lead to the same node: name each node once";
+      return "some of these addresses lead to the same node: list each node once";
     }
     List<String> different = names(answers, answer -> answer.filter(this::agrees).isEmpty());
     return different.isEmpty()
-        ? "all are there, and one of them is founding the cluster"
+        ? "all nodes are reachable, and one of them is bootstrapping the cluster"
         : String.join(", ", different)
-            + " looked for other nodes than this one, or has not found all of them: give all nodes"
-            + " the same names to join";
+            + " has different join addresses, or has not reached all of them: give all nodes" + " the same join addresses";
   }
 
   private static List<String> names(
@@ -106,7 +95,9 @@ public record Newcomer(Uuid token, Set<Uuid> group) {
         .toList();
   }
 
-  /** As an answer to NEWCOMER, version 0: the token, then the group (each 2 x int64). */
+  /**
+ * Encodes version 0 of the response: the token, followed by the group (two int64 values per token).
+ */
   byte[] encode() {
     ByteBuffer bytes = ByteBuffer.allocate(UUID_BYTES * (1 + group.size()));
     put(bytes, token);
@@ -119,10 +110,9 @@ public record Newcomer(Uuid token, Set<Uuid> group) {
   }
 
   /**
-   * Reads {@link #encode}'s bytes.
-   *
-   * @throws IOException where they are something else
-   */
+ * Decodes the result of {@link #encode}.
+ * @throws IOException if the bytes are malformed
+ */
   static Newcomer decode(ByteBuffer body) throws IOException {
     try {
       Uuid token = new Uuid(body.getLong(), body.getLong());
@@ -132,7 +122,7 @@ public record Newcomer(Uuid token, Set<Uuid> group) {
       }
       return new Newcomer(token, group);
     } catch (BufferUnderflowException cut) {
-      throw new IOException("that is no newcomer's answer", cut);
+      throw new IOException("malformed response from a bootstrap candidate", cut);
     }
   }
 }

@@ -2,7 +2,9 @@ package io.milena.node.joining;
 
 import io.milena.node.settings.StartupException;
 
-/** The node id belongs to another data directory of the cluster. */
+/**
+ * Thrown if the node ID is registered with another data directory.
+ */
 public final class NodeIdTakenException extends StartupException {
 
   private static final long serialVersionUID = 1;

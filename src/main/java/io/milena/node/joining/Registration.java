@@ -33,9 +33,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has the metadata group take a life of a node in: first registered, which fences it, then unfenced
- * once it can lead. Both wait for the group for as long as it takes. For the thread that starts the
- * node; its epoch is for any.
+ * Registers an incarnation of a node with the metadata quorum. The node is fenced when it registers, and is unfenced once it can lead partitions. Both steps wait for the quorum without a timeout. Only the thread that starts the node may use this class, except for {@link #nodeEpoch()}.
  */
 public final class Registration {
 
@@ -55,10 +53,10 @@ public final class Registration {
   private volatile long nodeEpoch = UNKNOWN_NODE_EPOCH;
 
   /**
-   * @param staticConfig of the node, under Kafka's names
-   * @param disksFailed completes with the reason, for people, why nothing is worth waiting for
-   * @param starting is told what takes long
-   */
+ * @param staticConfig the node's static configuration, under Kafka's names
+ * @param disksFailed completes with a human-readable reason if the node's storage fails, which aborts the wait
+ * @param starting receives progress reports
+ */
   public Registration(
       MetadataMember member,
       Belonging belonging,
@@ -76,21 +74,20 @@ public final class Registration {
   }
 
   /**
-   * The epoch of this life, by which commands of an earlier one are refused; -1 until it has it.
-   */
+ * Returns the epoch of this incarnation, which fences commands from earlier ones, or -1 before it is registered.
+ */
   public long nodeEpoch() {
     return nodeEpoch;
   }
 
   /**
-   * Registers the node.
-   *
-   * @param endpoints where clients reach it
-   * @param clusterAddress where the other nodes do
-   * @param mayHaveLostRecords whether its logs may lack what was written but not on disk
-   * @throws NodeIdTakenException when another node has its id
-   * @throws StartupException when the group refuses it, or the node has no use for an answer
-   */
+ * Registers the node.
+ * @param endpoints the advertised listeners
+ * @param clusterAddress the address at which other nodes reach its actor system
+ * @param mayHaveLostRecords whether its logs may have lost records that were written but not flushed
+ * @throws NodeIdTakenException if another node has its ID
+ * @throws StartupException if the quorum rejects it, or if the wait is aborted
+ */
   public void register(
       List<NodeImage.Endpoint> endpoints,
       NodeImage.ClusterAddress clusterAddress,
@@ -149,11 +146,10 @@ public final class Registration {
   }
 
   /**
-   * Makes the first users, if there is none yet.
-   *
-   * @param users asked for only then: what is kept of a password takes a while to compute
-   * @throws StartupException as {@link #register} does
-   */
+ * Creates the initial users if the cluster has none.
+ * @param users called only in that case, because deriving credentials is slow
+ * @throws StartupException see {@link #register}
+ */
   public void addUsers(Supplier<List<ScramChange>> users) {
     if (!metadata.image().security().scramCredentials().isEmpty()) {
       return;
@@ -163,22 +159,23 @@ public final class Registration {
       submitUntilDecided(new MetadataCommand.AlterScramCredentials(first))
           .results()
           .forEach(result ->
-              refuse(result.error(), result.message(), "make user " + result.key() + " for"));
+              refuse(result.error(), result.message(), "create user " + result.key() + " for"));
     }
   }
 
   /**
-   * Lets the node lead, and clients find it.
-   *
-   * @throws StartupException as {@link #register} does
-   */
+ * Unfences the node, so that it can lead partitions and is advertised to clients.
+ * @throws StartupException see {@link #register}
+ */
   public void unfence() {
     MetadataReply.Done reply =
         submitUntilDecided(new MetadataCommand.UnfenceNode(self.nodeId(), nodeEpoch));
     refuse(reply.error(), reply.message(), "unfence");
   }
 
-  /** A node that starts before a majority of the voters runs waits for them, however long. */
+  /**
+ * Submits a command and retries without a timeout, because a majority of the voters may not be running yet.
+ */
   private <R extends MetadataReply> R submitUntilDecided(MetadataCommand<R> command) {
     CompletableFuture<R> reply = metadata.submit(command).toCompletableFuture();
     Duration patience = FIRST_PROGRESS;
@@ -192,26 +189,28 @@ public final class Registration {
         throw new StartupException(disksFailed.join());
       } catch (InterruptedException interrupted) {
         Thread.currentThread().interrupt();
-        throw new StartupException("interrupted while joining the metadata group", interrupted);
+        throw new StartupException("interrupted while joining the metadata quorum", interrupted);
       } catch (TimeoutException notYet) {
         patience = PROGRESS_INTERVAL;
         reportWaiting();
       } catch (ExecutionException undecided) {
         reportWaiting();
-        LOG.debug("the metadata group did not decide: {}", String.valueOf(undecided.getCause()));
+        LOG.debug("The metadata quorum did not decide the command: {}", String.valueOf(undecided.getCause()));
         reply = metadata.submit(command).toCompletableFuture();
       }
     }
   }
 
-  /** Says for what, without holding up the answer. */
+  /**
+ * Reports what the node is waiting for. It does so asynchronously, to avoid delaying the reply.
+ */
   private void reportWaiting() {
     var _ =
         member
             .status()
             .handleAsync((status, failure) -> {
               if (failure != null) {
-                LOG.debug("its member of the metadata group did not answer", failure);
+                LOG.debug("The local member of the metadata quorum did not respond", failure);
               }
               Set<Integer> voters = status == null ? Set.of() : status.membership().voters();
               boolean isAlone =
@@ -221,7 +220,7 @@ public final class Registration {
               } else if (status == null) {
                 report(
                     StartingFile.Awaits.OTHERS,
-                    "waiting for other nodes: this one is too busy to say for which");
+                    "waiting for other nodes: this node is too busy to report which");
               } else {
                 report(
                     StartingFile.Awaits.OTHERS,
@@ -241,19 +240,19 @@ public final class Registration {
   private void refuse(Errors error, String message, String what) {
     if (error != Errors.NONE) {
       throw new StartupException(
-          "the metadata group refused to " + what + " node " + self.nodeId() + ": " + message);
+          "the metadata quorum rejected the request to " + what + " node " + self.nodeId() + ": " + message);
     }
   }
 
-  /** One value holds for the whole cluster: the first node's, until somebody changes it. */
+  /**
+ * Warns if this node's value of a cluster-wide setting is ignored. The first node's value applies until it is changed dynamically.
+ */
   private void warnOfIgnored(String setting, MetadataImage image) {
     String own = staticConfig.get(setting);
     String valid = EffectiveConfigs.effectiveNodeValue(image, staticConfig, setting);
     if (own != null && !own.trim().equals(valid)) {
       LOG.warn(
-          "{} is {} in this node's settings, and {} in the cluster, which is what holds. Change it"
-              + " for all nodes with kafka-configs --alter --entity-type brokers --entity-default"
-              + " --add-config {}={}",
+          "{} is {} in this node's settings, but the cluster-wide value {} applies. Change it" + " for all nodes with kafka-configs --alter --entity-type brokers --entity-default" + " --add-config {}={}",
           setting,
           own,
           valid,

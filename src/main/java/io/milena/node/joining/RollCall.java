@@ -22,14 +22,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has the nodes of a cluster find each other again while one of them starts, whatever has become of
- * their addresses: those that each knows may all be wrong, as after a restore elsewhere. The node
- * asks the names that it is to join, and the listeners that it knew, who is there and where; and
- * tells them the same of itself. Raft then has somebody to talk to, and what is registered from
- * then on is right again.
- *
- * <p>A node that runs where the others know it is not replaced by one that says it was that node: a
- * copy of its directory.
+ * Lets a starting node and its peers rediscover each other, even if all their stored addresses are wrong, as after a restore on other machines. The node exchanges its ID and address with the nodes at its join addresses and at the listeners it knew before. Raft can then reach the peers, and subsequent registrations correct the metadata.
+ * <p>A node that is still running at its known address is never replaced by another process that claims its ID, which would be a copy of its data directory.
  */
 public final class RollCall implements AutoCloseable {
 
@@ -43,23 +37,29 @@ public final class RollCall implements AutoCloseable {
   private final MetadataMember member;
   private final PrivateClient client;
 
-  /** Whether a node, and no other, answers at an address; may block. */
+  /**
+ * Tests whether the node with a given ID responds at an address. May block.
+ */
   private final BiPredicate<ClusterAddress, Integer> runsAt;
 
-  /** Addresses that have not answered yet, and nodes that are being looked for. */
+  /**
+ * The addresses with a request in flight, and the IDs of nodes that are being verified.
+ */
   private final Set<Object> underWay = ConcurrentHashMap.newKeySet();
 
-  /** Those that the log has named. */
+  /**
+ * The duplicate nodes that have already been logged.
+ */
   private final Set<Whereabouts> copies = ConcurrentHashMap.newKeySet();
 
   private volatile boolean closed;
 
   /**
-   * @param names Kafka listeners of the cluster's nodes, as configured
-   * @param member learns where the others are
-   * @param client asks other nodes
-   * @param runsAt whether a process of a node answers at an address; may block
-   */
+ * @param names the configured join addresses, which are Kafka listeners
+ * @param member is notified of the addresses of other nodes
+ * @param client the client for inter-node requests
+ * @param runsAt tests whether the node with a given ID responds at an address; may block
+ */
   public RollCall(
       Whereabouts self,
       List<HostPort> names,
@@ -73,7 +73,9 @@ public final class RollCall implements AutoCloseable {
     this.runsAt = runsAt;
   }
 
-  /** Begins to ask, until it is closed. */
+  /**
+ * Starts sending requests, until this object is closed.
+ */
   public void begin() {
     Thread.ofVirtual()
         .name("milena-roll-call")
@@ -113,10 +115,8 @@ public final class RollCall implements AutoCloseable {
   }
 
   /**
-   * What a node is answered that asks this one; it does not wait for anything. Where this node is
-   * learns only who is where this one takes it to be, at the next question if need be: a copy must
-   * not find the nodes of the original.
-   */
+ * Returns the response to a peer's request, without blocking. This node's address is only disclosed if the peer is at the address that this node has for it, which may take another request. A copy of the cluster must not find the nodes of the original.
+ */
   public Whereabouts answer(Whereabouts asker) {
     note(asker);
     return isBelieved(asker)
@@ -142,8 +142,7 @@ public final class RollCall implements AutoCloseable {
           if (known.isPresent() && runsAt.test(known.get(), other.nodeId())) {
             if (copies.add(other)) {
               LOG.warn(
-                  "node {} runs at {}: another process, at {}, says that it is that node, and is"
-                      + " not heeded. It has a copy of its directory",
+                  "Node {} is running at {}. Ignoring another process at {} that claims to be that" + " node and has a copy of its data directory",
                   other.nodeId(),
                   known.get(),
                   other.address());
@@ -152,13 +151,15 @@ public final class RollCall implements AutoCloseable {
           }
           if (known.isPresent()) {
             LOG.info(
-                "node {} has moved from {} to {}", other.nodeId(), known.get(), other.address());
+                "Node {} has moved from {} to {}", other.nodeId(), known.get(), other.address());
           }
           member.found(other.nodeId(), other.address());
         });
   }
 
-  /** Nothing of a kind is begun before the last one has ended: so few threads wait at once. */
+  /**
+ * Runs a task unless one with the same key is still running, which bounds the number of threads.
+ */
   private void once(Object what, Runnable task) {
     if (underWay.add(what)) {
       Thread.ofVirtual()
@@ -167,7 +168,7 @@ public final class RollCall implements AutoCloseable {
             try {
               task.run();
             } catch (RuntimeException failure) {
-              LOG.debug("{} is asked again", what, failure);
+              LOG.debug("Peer discovery failed for {}, and will be retried", what, failure);
             } finally {
               underWay.remove(what);
             }
@@ -183,7 +184,9 @@ public final class RollCall implements AutoCloseable {
     }
   }
 
-  /** Asks no more: the cluster has taken the node in. It still answers. */
+  /**
+ * Stops sending requests, once the node is registered. It still responds to its peers.
+ */
   @Override
   public void close() {
     closed = true;

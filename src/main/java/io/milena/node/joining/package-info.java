@@ -1,6 +1,5 @@
 /**
- * How a node finds its cluster or founds one, is registered there, and learns that the others gave
- * it up.
+ * Lets a node discover or bootstrap its cluster, register with it, and detect that it has been removed from it.
  */
 @NullMarked
 package io.milena.node.joining;

@@ -15,7 +15,9 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 
-/** Who may do what, from the node's effective configuration. */
+/**
+ * Builds the authorizer and the delegation token settings from the node's effective configuration.
+ */
 public final class AuthorizerSettings {
 
   private AuthorizerSettings() {}
@@ -68,16 +70,14 @@ public final class AuthorizerSettings {
       return AclRules.superUsers(setting);
     } catch (IllegalArgumentException wrong) {
       throw StartupException.wrongConfiguration(
-          "super.users: " + wrong.getMessage() + "; between several is a semicolon", wrong);
+          "super.users: " + wrong.getMessage() + "; separate multiple principals with semicolons", wrong);
     }
   }
 
   /**
-   * How delegation tokens are made.
-   *
-   * @param otherwise what to make them of where {@code delegation.token.secret.key} is not set;
-   *     empty for no tokens
-   */
+ * Returns the settings of delegation tokens.
+ * @param otherwise the key to use if {@code delegation.token.secret.key} is not set; empty to disable tokens
+ */
   public static TokenHandlers.Settings tokens(Map<String, String> values, String otherwise) {
     String key = values.getOrDefault("delegation.token.secret.key", "");
     return new TokenHandlers.Settings(

@@ -5,11 +5,9 @@ import com.typesafe.config.ConfigException;
 import java.time.Duration;
 
 /**
- * Balancing by load, from {@code milena.balance}.
- *
- * @param load {@code milena.balance.load}: whether leaders follow the load; the setting of the live
- *     node with the smallest id counts
- * @param interval {@code milena.balance.interval}: how often nodes measure, and tell each other
+ * The settings of load-based leader balancing ({@code milena.balance}).
+ * @param load {@code milena.balance.load}: whether leaders are moved according to load. The value on the live node with the lowest ID applies
+ * @param interval {@code milena.balance.interval}: how often nodes measure and report their load
  */
 record BalanceSettings(boolean load, Duration interval) {
 
@@ -17,10 +15,9 @@ record BalanceSettings(boolean load, Duration interval) {
   private static final Duration INTERVAL_MAX = Duration.ofHours(1);
 
   /**
-   * Reads the settings.
-   *
-   * @throws StartupException for a value that is not what it should be
-   */
+ * Reads the settings.
+ * @throws StartupException if a value is invalid
+ */
   static BalanceSettings of(Config merged) {
     return new BalanceSettings(load(merged), interval(merged));
   }
@@ -42,7 +39,7 @@ record BalanceSettings(boolean load, Duration interval) {
       Duration value = merged.getDuration(setting);
       if (value.compareTo(INTERVAL_MIN) < 0 || value.compareTo(INTERVAL_MAX) > 0) {
         throw StartupException.wrongConfiguration(
-            setting + " is " + value.toMillis() + " ms: from 100 ms to 1 hour");
+            setting + " is " + value.toMillis() + " ms: it must be from 100 ms to 1 hour");
       }
       return value;
     } catch (ConfigException.WrongType | ConfigException.BadValue wrong) {

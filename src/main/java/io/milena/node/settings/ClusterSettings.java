@@ -11,19 +11,15 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 
 /**
- * How a node belongs to a cluster, from {@code milena.cluster}, {@code milena.metadata} and {@code
- * milena.balance}.
- *
- * @param address what the other nodes are told to connect to; port 0 for any that is free
- * @param bindHost the interface to listen on for them; empty for every one
- * @param join Kafka listeners of the cluster's nodes, which a node without data asks for their
- *     cluster, or founds one with; none for a node that founds a cluster alone
- * @param copy id of the cluster that this one becomes, which is a copy of another's directories
- * @param secret that the nodes know each other by and newcomers must have, too; empty for one of
- *     their own, which newcomers are told
- * @param voters nodes that vote in the metadata group, once there are so many
- * @param silenceTimeout after which a node that the metadata leader does not hear of is fenced
- * @param balance of leaders by load
+ * The cluster membership settings of a node, from {@code milena.cluster}, {@code milena.metadata} and {@code milena.balance}.
+ * @param address the address advertised to other nodes; port 0 selects a free port
+ * @param bindHost the interface to listen on for other nodes; empty for all interfaces
+ * @param join the Kafka listeners through which a node without data discovers or bootstraps its cluster; empty for a node that bootstraps a cluster alone
+ * @param copy the new cluster ID, if this cluster was copied from another's directories
+ * @param secret the secret with which nodes authenticate each other, and which joining nodes must have too; empty to generate one, which is then sent to joining nodes
+ * @param voters the target number of voters in the metadata quorum
+ * @param silenceTimeout the time without contact after which the metadata leader fences a node
+ * @param balance the settings of load-based leader balancing
  */
 public record ClusterSettings(
     HostPort address,
@@ -36,42 +32,52 @@ public record ClusterSettings(
     BalanceSettings balance) {
 
   /**
-   * The cluster port is that of the Kafka listener between nodes and this; see {@link
-   * #defaultPort}.
-   */
+ * The default cluster port is the port of the inter-node Kafka listener plus this offset; see {@link #defaultPort}.
+ */
   public static final int PORT_OFFSET = 10_000;
 
-  /** Setting of the nodes of a copied cluster. */
+  /**
+ * The setting that gives a copied cluster its new ID.
+ */
   public static final String COPY = "milena.cluster.copy";
 
-  /** Setting of a secret that is not told to newcomers. */
+  /**
+ * The setting for a cluster secret that is not sent to joining nodes.
+ */
   public static final String SECRET = "milena.cluster.secret";
 
-  /** Setting of a token by which a new node joins a secured cluster. */
+  /**
+ * The setting for the token with which a new node joins a secured cluster.
+ */
   public static final String TOKEN = "milena.cluster.token";
 
-  /** The members of an idle metadata group speak every 0.4 s; some may be late. */
+  /**
+ * The members of an idle metadata quorum exchange heartbeats every 0.4 s, and some may be late.
+ */
   private static final Duration SILENCE_TIMEOUT_MIN = Duration.ofSeconds(1);
 
-  /** In place of addresses to join: a new data directory founds a cluster at once. */
+  /**
+ * A value for the join addresses that makes a new node bootstrap a cluster immediately.
+ */
   public static final String JOIN_NONE = "none";
 
   public ClusterSettings {
     join = List.copyOf(join);
   }
 
-  /** The same with a port that is known by now. */
+  /**
+ * Returns a copy with the port that was actually bound.
+ */
   ClusterSettings at(int port) {
     return new ClusterSettings(
         address.withPort(port), bindHost, join, copy, secret, voters, silenceTimeout, balance);
   }
 
   /**
-   * Reads the settings.
-   *
-   * @param merged with the defaults
-   * @throws StartupException for a value that is not what it should be
-   */
+ * Reads the settings.
+ * @param merged the configuration, including the defaults
+ * @throws StartupException if a value is invalid
+ */
   static ClusterSettings of(StartOptions options, Config merged, ListenerSettings listeners) {
     KafkaListener kafka = listeners.betweenNodes();
     String bindHost = kafka.bind().host();
@@ -101,7 +107,9 @@ public record ClusterSettings(
         BalanceSettings.of(merged));
   }
 
-  /** The cluster port of a node where none is set. */
+  /**
+ * Returns the default cluster port for a Kafka port.
+ */
   public static int defaultPort(int kafkaPort) {
     if (kafkaPort == 0) {
       return 0;
@@ -109,7 +117,9 @@ public record ClusterSettings(
     return kafkaPort + PORT_OFFSET > 65_535 ? kafkaPort - PORT_OFFSET : kafkaPort + PORT_OFFSET;
   }
 
-  /** Listeners on 9092 and 19092 are as usual as a single one: then it is the next port. */
+  /**
+ * Skips the ports of Kafka listeners, because it is common to have listeners on both 9092 and 19092.
+ */
   private static int freeOfListeners(int port, ListenerSettings listeners) {
     Set<Integer> taken =
         listeners.all().stream().map(each -> each.bind().port()).collect(Collectors.toSet());
@@ -148,7 +158,9 @@ public record ClusterSettings(
     }
   }
 
-  /** A whole number from 0 to {@code max}. */
+  /**
+ * Reads an integer from 0 to {@code max}.
+ */
   static int whole(Config merged, String setting, int max) {
     try {
       int value = merged.getInt(setting);
@@ -170,7 +182,7 @@ public record ClusterSettings(
       Duration value = merged.getDuration(setting);
       if (value.compareTo(SILENCE_TIMEOUT_MIN) < 0) {
         throw StartupException.wrongConfiguration(
-            "%s is %d ms: at least %d ms, as idle nodes speak every 400 ms"
+            "%s is %d ms: it must be at least %d ms, because idle nodes send heartbeats every 400 ms"
                 .formatted(setting, value.toMillis(), SILENCE_TIMEOUT_MIN.toMillis()));
       }
       return value;

@@ -7,15 +7,15 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.network.ListenerName;
 
 /**
- * The other nodes, as far as Kafka's settings name them: where every node is a controller, too, the
- * controller listeners of {@code controller.quorum.voters}, or {@code
- * controller.quorum.bootstrap.servers}, are names to join.
+ * Derives join addresses from Kafka's settings. If every node is also a controller, they are the controller listeners in {@code controller.quorum.voters} or {@code controller.quorum.bootstrap.servers}.
  */
 final class ControllerQuorum {
 
   private ControllerQuorum() {}
 
-  /** {@code HOST:PORT} of all of them; none where this node is alone, or none of them. */
+  /**
+ * Returns the {@code HOST:PORT} of every controller. The list is empty if there is only one, or if this node is not a controller.
+ */
   static List<String> names(Map<String, String> kafka) {
     if (!kafka.getOrDefault("process.roles", "controller").contains("controller")) {
       return List.of();

@@ -12,9 +12,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Where a node keeps its data that is started with a {@code server.properties}: in the directory
- * that is there for the metadata, which is the first of {@code log.dirs} unless {@code
- * metadata.log.dir} names another. bin/milena must know before it starts the node.
+ * Determines the data directory of a node that is started with a {@code server.properties} file. It is Kafka's metadata directory: {@code metadata.log.dir} or, by default, the first of {@code log.dirs}. {@code bin/milena} needs it before it starts the node.
  */
 public final class DataLocation {
 
@@ -121,11 +119,13 @@ public final class DataLocation {
         kafka.containsKey(METADATA) ? List.of(Path.of(kafka.get(METADATA))) : directories(kafka);
     return candidates.stream()
         .filter(directory -> Files.isDirectory(directory.resolve("metadata")))
-        .findFirst() // though log.dirs may have another order by now
+        .findFirst() // log.dirs may have been reordered
         .or(() -> candidates.stream().findFirst());
   }
 
-  /** {@code log.dirs}, else {@code log.dir}; none where neither is set. */
+  /**
+ * Returns {@code log.dirs}, or else {@code log.dir}. The list is empty if neither is set.
+ */
   static List<Path> directories(Map<String, String> kafka) {
     String directories = kafka.getOrDefault("log.dirs", kafka.getOrDefault("log.dir", ""));
     return Stream.of(directories.split(","))
@@ -135,7 +135,9 @@ public final class DataLocation {
         .toList();
   }
 
-  /** Whether two paths lead to one directory, which need not be there. */
+  /**
+ * Returns whether two paths refer to the same directory, which need not exist.
+ */
   static boolean isSame(Path one, Path other) {
     try {
       return (Files.exists(one) && Files.exists(other))

@@ -16,19 +16,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings what AlterConfigs says of this node, or of all, to the parts that were given their
- * settings as they were made (KIP-226). Parts that read the image whenever they need a setting, and
- * the logs, which are told with their topics' settings, see to it themselves.
+ * Applies dynamic configuration changes for this node or for all nodes (KIP-226) to the components that received their settings at construction. It does not cover components that read settings from the metadata image on demand, or logs, which are updated with their topic's configuration.
  */
 public final class DynamicSettings implements MetadataService.MetadataListener {
 
   private static final Logger LOG = LoggerFactory.getLogger(DynamicSettings.class);
 
   /**
-   * What settings can be changed of.
-   *
-   * @param security told all that is set, by Kafka's names; reads files
-   */
+ * The callbacks that reconfigure the components.
+ * @param security receives all explicitly set values, under Kafka's names; blocks on file I/O
+ */
   public record Parts(
       Consumer<CleanerSettings> cleaner,
       IntConsumer recoveryThreads,
@@ -43,9 +40,9 @@ public final class DynamicSettings implements MetadataService.MetadataListener {
   private volatile Map<String, String> values;
 
   /**
-   * @param staticConfig what the parts were made with, under Kafka's names; with {@code node.id}
-   * @param io looks host names up, which may take long
-   */
+ * @param staticConfig the configuration that the components were created with, under Kafka's names and including {@code node.id}
+ * @param io runs host name lookups, which may be slow
+ */
   public DynamicSettings(Map<String, String> staticConfig, Parts parts, Executor io) {
     this.staticConfig = Map.copyOf(staticConfig);
     this.parts = parts;
@@ -71,12 +68,14 @@ public final class DynamicSettings implements MetadataService.MetadataListener {
       parts.recoveryThreads().accept(NodeSettings.recoveryThreads(newest));
       parts.rates().accept(NodeSettings.rates(newest));
     } catch (RuntimeException defect) {
-      LOG.error("settings of this node were changed and could not be applied:", defect);
+      LOG.error("Failed to apply the changed settings of this node", defect);
     }
     io.execute(this::limitConnections);
   }
 
-  /** One at a time, always with the newest values: an older lookup must not win. */
+  /**
+ * Applies the latest connection limits. It is synchronized, so that a slow lookup cannot overwrite newer values.
+ */
   private synchronized void limitConnections() {
     parts.connections().accept(NodeSettings.connections(values));
   }

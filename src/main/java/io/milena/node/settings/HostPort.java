@@ -4,19 +4,17 @@ import java.net.InetAddress;
 import java.net.UnknownHostException;
 
 /**
- * Where something listens, or is reached.
- *
- * @param host a name or an address, an IPv6 one without its brackets; empty for every interface
- * @param port 0 for any that is free
+ * A host and port to listen on or to connect to.
+ * @param host a host name or IP address (IPv6 without brackets); empty for all interfaces
+ * @param port the port; 0 selects a free one
  */
 public record HostPort(String host, int port) {
 
   /**
-   * Reads {@code HOST:PORT}.
-   *
-   * @param setting that has the value, for people
-   * @throws StartupException for what is no such address
-   */
+ * Parses {@code HOST:PORT}.
+ * @param setting the name of the setting, for error messages
+ * @throws StartupException if the value is malformed
+ */
   public static HostPort parse(String setting, String value) {
     int colon = value.lastIndexOf(':');
     try {
@@ -36,12 +34,16 @@ public record HostPort(String host, int port) {
     }
   }
 
-  /** Whether who listens there does so on all addresses of the machine. */
+  /**
+ * Returns whether this is a wildcard address.
+ */
   public boolean isEveryInterface() {
     return host.isEmpty() || host.equals("0.0.0.0") || host.equals("::");
   }
 
-  /** Where others reach who listens there: by the machine's name if that is on every interface. */
+  /**
+ * Returns the address that others connect to. A wildcard address is replaced by the machine's host name.
+ */
   public HostPort reached() {
     return isEveryInterface() ? new HostPort(nameOfMachine(), port) : this;
   }
@@ -54,7 +56,9 @@ public record HostPort(String host, int port) {
     }
   }
 
-  /** The same host with another port. */
+  /**
+ * Returns a copy with another port.
+ */
   public HostPort withPort(int other) {
     return new HostPort(host, other);
   }

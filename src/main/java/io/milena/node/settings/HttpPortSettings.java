@@ -17,22 +17,25 @@ import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** The settings of the HTTP port, out of a node's configuration: {@code milena.http-port}. */
+/**
+ * Reads the settings of the HTTP listener ({@code milena.http-port}) from a node's configuration.
+ */
 public final class HttpPortSettings {
 
   private static final String PREFIX = "milena.http-port.";
   private static final String ADVERTISED = PREFIX + "advertised";
 
-  /** As browsers send it: a page of a file has the origin null. */
+  /**
+ * Matches an origin as browsers send it. A page loaded from a file has the origin "null".
+ */
   private static final Pattern ORIGIN = Pattern.compile("\\*|null|[a-z][a-z0-9+.-]*://[^/,\\s]+");
 
   private HttpPortSettings() {}
 
   /**
-   * Reads the settings.
-   *
-   * @throws StartupException for a value that is not what it should be
-   */
+ * Reads the settings.
+ * @throws StartupException if a value is invalid
+ */
   public static HttpSettings of(NodeConfig config) {
     Config akka = config.akka();
     return new HttpSettings(
@@ -42,7 +45,7 @@ public final class HttpPortSettings {
             "hosts",
             setting -> words(akka, setting),
             hosts -> hosts.stream().allMatch(each -> each.matches("\\*|[a-z0-9._-]+")),
-            "write names without scheme and port, several between commas, or * for any"),
+            "write names without scheme and port, separated by commas, or * for any"),
         config.security().http(),
         value(
             akka,
@@ -50,25 +53,24 @@ public final class HttpPortSettings {
             setting -> words(akka, setting),
             origins -> origins.stream().allMatch(each -> ORIGIN.matcher(each).matches()),
             "write origins as browsers send them, such as https://console.example or"
-                + " http://127.0.0.1:3000, several between commas, or * for any"),
-        value(akka, "console-read-only", akka::getBoolean, _ -> true, "say true or false"),
+                + " http://127.0.0.1:3000, separated by commas, or * for any"),
+        value(akka, "console-read-only", akka::getBoolean, _ -> true, "it must be true or false"),
         new HttpLimits(
             value(
                 akka,
                 "connections-max",
                 akka::getInt,
                 count -> count > 0,
-                "it must be a whole number from 1 on"),
+                "it must be a whole number of at least 1"),
             duration(akka, "head-timeout"),
             duration(akka, "idle-timeout"),
             duration(akka, "stall-timeout")));
   }
 
   /**
-   * {@code HOST:PORT} by which clients reach this node, if that is configured.
-   *
-   * @throws StartupException for what is no such address
-   */
+ * Returns the advertised {@code HOST:PORT}, if one is configured.
+ * @throws StartupException if it is malformed
+ */
   public static Optional<String> advertised(NodeConfig config) {
     Optional<String> address =
         Optional.of(config.akka().getString(ADVERTISED)).filter(text -> !text.isEmpty());
@@ -78,7 +80,9 @@ public final class HttpPortSettings {
     return address;
   }
 
-  /** Where a node tries to listen first that is told no address. */
+  /**
+ * Returns the first address to try if none is configured.
+ */
   static HostPort automatic(Config akka) {
     return new HostPort(
         "127.0.0.1",
@@ -105,7 +109,7 @@ public final class HttpPortSettings {
         name,
         akka::getDuration,
         Duration::isPositive,
-        "write it as a duration of more than nothing, such as 15 s");
+        "write it as a positive duration, such as 15 s");
   }
 
   private static <T> T value(
@@ -117,13 +121,15 @@ public final class HttpPortSettings {
         return value;
       }
     } catch (ConfigException _) {
-      // Said below.
+      // Reported below.
     }
     String text = akka.hasPath(setting) ? akka.getValue(setting).unwrapped().toString() : "missing";
     throw StartupException.wrongConfiguration(setting + " is " + text + ": " + remedy);
   }
 
-  /** One, several between commas, or a list; on the command line a list comes as text. */
+  /**
+ * Reads a comma-separated string or a list. A list from the command line arrives as a string.
+ */
   private static Set<String> words(Config config, String setting) {
     List<String> texts;
     if (config.getValue(setting).valueType() != ConfigValueType.STRING) {

@@ -5,28 +5,32 @@ import org.apache.kafka.common.security.auth.SecurityProtocol;
 
 /**
  * A Kafka listener of this node (KIP-103).
- *
- * @param name in upper case, as clients' requests go by it
- * @param protocol what is spoken there, by {@code listener.security.protocol.map}
- * @param bind where it accepts connections
- * @param advertised what its clients are told of this node, port 0 for the one it listens on; empty
- *     where {@code advertised.listeners} leaves it out: then they are told nothing
+ * @param name the listener name in upper case
+ * @param protocol the security protocol, from {@code listener.security.protocol.map}
+ * @param bind the address to listen on
+ * @param advertised the advertised address, where port 0 stands for the bound port; empty if {@code advertised.listeners} omits this listener
  */
 public record KafkaListener(
     String name, SecurityProtocol protocol, HostPort bind, Optional<HostPort> advertised) {
 
-  /** Whether its clients have to log in. */
+  /**
+ * Returns whether clients must authenticate with SASL.
+ */
   public boolean isSasl() {
     return protocol == SecurityProtocol.SASL_PLAINTEXT || protocol == SecurityProtocol.SASL_SSL;
   }
 
-  /** Where clients reach it, or would, were it advertised. */
+  /**
+ * Returns the address that clients connect to, or would connect to if the listener were advertised.
+ */
   public HostPort reached() {
     HostPort told = advertised.orElse(bind).reached();
     return told.port() == 0 ? told.withPort(bind.port()) : told;
   }
 
-  /** The same with a port that is known by now. */
+  /**
+ * Returns a copy with the port that was actually bound.
+ */
   KafkaListener at(int port) {
     return new KafkaListener(name, protocol, bind.withPort(port), advertised);
   }

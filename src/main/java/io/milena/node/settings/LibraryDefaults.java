@@ -13,14 +13,8 @@ import java.util.Enumeration;
 import java.util.List;
 
 /**
- * The class loader by which a node's configuration and Akka find the libraries' defaults. Each
- * library has them in a {@code reference.conf} of its own; to find and read those twenty files, all
- * jars are opened, which is a tenth of a start. So the build puts them together into one, which
- * this class loader shows instead. Where Milena was built without Maven there is none, and
- * everything is as usual.
- *
- * <p>It hides the jars' manifests, too: Akka reads all of them at each start, to warn where its
- * modules have different versions, which the build rules out.
+ * The class loader through which the node's configuration and Akka load the libraries' default settings. Each library has its own {@code reference.conf}. Finding and reading those twenty files opens every jar, which takes a tenth of the startup time. The build therefore merges them into one file, which this class loader returns instead. In a build without Maven that file is missing, and the individual files are used.
+ * <p>It also hides the jars' manifests. Akka reads all of them on every start to warn about mixed module versions, which the build already rules out.
  */
 public final class LibraryDefaults extends ClassLoader {
 
@@ -48,10 +42,9 @@ public final class LibraryDefaults extends ClassLoader {
   }
 
   /**
-   * Writes the file; the build runs it.
-   *
-   * @param arguments the directory of the compiled classes
-   */
+ * Writes the merged file. The build runs this method.
+ * @param arguments the directory of the compiled classes
+ */
   public static void main(String[] arguments) throws IOException {
     Config defaults =
         ConfigFactory.parseResources(EACH)

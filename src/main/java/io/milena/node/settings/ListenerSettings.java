@@ -14,20 +14,17 @@ import org.apache.kafka.common.security.auth.SecurityProtocol;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The Kafka listeners of a node, by Kafka's settings and rules: {@code listeners}, {@code
- * advertised.listeners}, {@code listener.security.protocol.map}, {@code inter.broker.listener.name}
- * or {@code security.inter.broker.protocol}. Those that {@code controller.listener.names} names are
- * left out, as Milena's nodes talk about metadata by a port of their own, unless other nodes are to
- * find this one there ({@link ControllerQuorum}).
- *
- * @param all one or more, in the order of {@code listeners}
- * @param betweenNodes the one of them by which the other nodes reach this one
- * @param isChosen whether the settings say so, or there is just nothing else to go by
+ * The Kafka listeners of a node, according to Kafka's settings and rules: {@code listeners}, {@code advertised.listeners}, {@code listener.security.protocol.map}, and {@code inter.broker.listener.name} or {@code security.inter.broker.protocol}. The listeners in {@code controller.listener.names} are omitted, because the metadata quorum has its own port, unless they serve as join addresses ({@link ControllerQuorum}).
+ * @param all at least one listener, in the order of {@code listeners}
+ * @param betweenNodes the inter-node listener
+ * @param isChosen whether the inter-node listener was configured explicitly
  */
 public record ListenerSettings(
     List<KafkaListener> all, KafkaListener betweenNodes, boolean isChosen) {
 
-  /** Port of the Kafka protocol when none is given. */
+  /**
+ * The default port of the Kafka listener.
+ */
   public static final int DEFAULT_PORT = 9092;
 
   static final String LISTENERS = "listeners";
@@ -42,12 +39,11 @@ public record ListenerSettings(
   }
 
   /**
-   * Reads the settings.
-   *
-   * @param kafka settings by Kafka's names
-   * @param address {@code --kafka HOST:PORT}, which is one listener in place of {@code listeners}
-   * @throws StartupException for what contradicts itself, or is not served yet
-   */
+ * Reads the settings.
+ * @param kafka the settings under Kafka's names
+ * @param address the value of {@code --kafka}, which replaces {@code listeners} with a single listener
+ * @throws StartupException if the settings are inconsistent or unsupported
+ */
   static ListenerSettings of(Map<String, String> kafka, Optional<String> address) {
     String listeners =
         address
@@ -61,7 +57,7 @@ public record ListenerSettings(
     bound.keySet().removeAll(ofControllers);
     if (bound.isEmpty()) {
       throw StartupException.wrongConfiguration(
-          "%s is %s, which %s names: a node serves clients, too. Add a listener for them, such as PLAINTEXT://:9092"
+          "%s is %s, which contains only listeners from %s, but every node also serves clients. Add a listener for them, such as PLAINTEXT://:9092"
               .formatted(LISTENERS, listeners, OF_CONTROLLERS));
     }
     refuseSamePorts(bound);
@@ -103,7 +99,9 @@ public record ListenerSettings(
     }
   }
 
-  /** The same with ports that are known by now, by listener. */
+  /**
+ * Returns a copy with the ports that were actually bound, given by listener name.
+ */
   public ListenerSettings at(Map<String, Integer> ports) {
     List<KafkaListener> fixed =
         all.stream()
@@ -116,9 +114,8 @@ public record ListenerSettings(
   }
 
   /**
-   * The listener that is for clients: the first that is not only for nodes. Who came by another
-   * way, such as HTTP, is told its addresses.
-   */
+ * Returns the client listener: the first advertised one other than the inter-node listener, or else that one. Its addresses are given to clients that connect in another way, such as over HTTP.
+ */
   public KafkaListener ofClients() {
     return all.stream()
         .filter(each -> each.advertised().isPresent() && !each.equals(betweenNodes))
@@ -126,7 +123,9 @@ public record ListenerSettings(
         .orElse(betweenNodes);
   }
 
-  /** What they come to, under Kafka's names. */
+  /**
+ * Returns the effective listener settings under Kafka's names.
+ */
   Map<String, String> described() {
     return Map.of(
         LISTENERS,
@@ -157,7 +156,9 @@ public record ListenerSettings(
     return text.trim().toUpperCase(Locale.ROOT);
   }
 
-  /** {@code NAME://HOST:PORT,...}, in their order. */
+  /**
+ * Parses {@code NAME://HOST:PORT,...}, preserving the order.
+ */
   private static Map<String, HostPort> addresses(String setting, String value) {
     Map<String, HostPort> addresses = new LinkedHashMap<>();
     for (String part : value.split(",", -1)) {
@@ -178,7 +179,9 @@ public record ListenerSettings(
     return addresses;
   }
 
-  /** An IPv4 and an IPv6 address may share a port, as in Kafka. */
+  /**
+ * Rejects duplicate ports. As in Kafka, an IPv4 and an IPv6 address may share one.
+ */
   private static void refuseSamePorts(Map<String, HostPort> bound) {
     Map<Integer, Map.Entry<String, HostPort>> byPort = new TreeMap<>();
     for (Map.Entry<String, HostPort> each : bound.entrySet()) {
@@ -207,12 +210,12 @@ public record ListenerSettings(
     advertised.forEach((name, address) -> {
       if (!bound.containsKey(name)) {
         throw StartupException.wrongConfiguration(
-            "%s names listener %s, which is not among the listeners (%s): name those only"
+            "%s includes listener %s, which is not among the listeners (%s): advertise only those"
                 .formatted(ADVERTISED, name, String.join(", ", bound.keySet())));
       }
       if (address.host().equals("0.0.0.0")) {
         throw StartupException.wrongConfiguration(
-            "%s has %s://%s: clients cannot connect to 0.0.0.0, which means every address. Name one by which they reach this node"
+            "%s has %s://%s: clients cannot connect to 0.0.0.0, which is the wildcard address. Specify an address at which they can reach this node"
                 .formatted(ADVERTISED, name, address));
       }
     });
@@ -256,7 +259,7 @@ public record ListenerSettings(
     String protocol = kafka.get(PROTOCOL_BETWEEN_NODES);
     if (named != null && protocol != null) {
       throw StartupException.wrongConfiguration(
-          "only one of %s and %s can be set: drop one"
+          "only one of %s and %s can be set: remove one"
               .formatted(BETWEEN_NODES, PROTOCOL_BETWEEN_NODES));
     }
     List<KafkaListener> reached =
@@ -270,7 +273,7 @@ public record ListenerSettings(
         .findFirst()
         .orElseThrow(() ->
             StartupException.wrongConfiguration(
-                "the other nodes are to reach this one by listener %s, which has no advertised address: set %s to one of %s"
+                "the inter-node listener %s has no advertised address: set %s to one of %s"
                     .formatted(
                         wanted,
                         BETWEEN_NODES,

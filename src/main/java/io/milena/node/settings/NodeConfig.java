@@ -12,16 +12,14 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * A node's configuration: Kafka's own names for everything Kafka has a name for, at the top level
- * of a HOCON file; what is Milena's own under {@code milena}, and Akka's under {@code akka}.
- *
- * @param dataDirectory where everything is kept
+ * A node's configuration. Settings that Kafka also has use Kafka's names, at the top level of a HOCON file. Milena's own settings are under {@code milena}, and Akka's under {@code akka}.
+ * @param dataDirectory the directory that stores the node's data
  * @param kafka the settings with Kafka's names, as strings
- * @param listeners for the Kafka protocol
- * @param security what they ask of connections; its certificates are renewed while the node runs
- * @param http where to listen for HTTP, port -1 for not at all
- * @param isHttpAutomatic whether nobody has named that address, so that another port will do
- * @param cluster how the node belongs to a cluster
+ * @param listeners the Kafka listeners
+ * @param security the TLS configuration of the listeners, whose certificates are reloaded while the node runs
+ * @param http the address of the HTTP listener; port -1 disables it
+ * @param isHttpAutomatic whether that address is a default, so that another port may be used
+ * @param cluster the cluster membership settings
  * @param akka Akka's settings and Milena's own dispatchers
  */
 public record NodeConfig(
@@ -34,23 +32,25 @@ public record NodeConfig(
     ClusterSettings cluster,
     Config akka) {
 
-  /** Every setting of Milena's own and of Akka's: the libraries', and how Milena runs Akka. */
+  /**
+ * The defaults of all Milena and Akka settings: Milena's values for Akka, with the libraries' defaults as a fallback.
+ */
   static final Config DEFAULTS =
       ConfigFactory.parseURL(requireNonNull(NodeConfig.class.getResource("/milena-akka.conf")))
           .withFallback(ConfigFactory.defaultReference(LibraryDefaults.INSTANCE));
 
-  /** Before the address of an HTTP port that speaks TLS. */
+  /**
+ * The prefix of an HTTP address that enables TLS.
+ */
   private static final String HTTPS = "https://";
 
   private static final String AUTO = "auto";
 
   /**
-   * Puts a configuration together.
-   *
-   * @param options what the command line says; it wins over the file
-   * @throws StartupException for a file that is not there or not HOCON, or a value that is not what
-   *     it should be
-   */
+ * Loads the configuration.
+ * @param options the command line, which overrides the files
+ * @throws StartupException if a file is missing or malformed, or if a value is invalid
+ */
   public static NodeConfig load(StartOptions options) {
     Sources sources = Sources.of(options, System.getenv());
     Config akka = sources.merged().withFallback(DEFAULTS).resolve();
@@ -87,10 +87,9 @@ public record NodeConfig(
   }
 
   /**
-   * The same with ports that are known by now in place of those that were left open.
-   *
-   * @param bound the listeners, with the ports they got
-   */
+ * Returns a copy in which dynamically assigned ports are replaced by those that were actually bound.
+ * @param bound the listeners with their actual ports
+ */
   public NodeConfig at(ListenerSettings bound, NodeImage.ClusterAddress clusterAddress) {
     return new NodeConfig(
         dataDirectory,
@@ -103,7 +102,9 @@ public record NodeConfig(
         akka);
   }
 
-  /** Whether clients log in over TLS and need rights, and nodes join by a token. */
+  /**
+ * Returns whether {@code milena.secure} is set: clients authenticate over TLS and need ACLs, and nodes join with a token.
+ */
   public boolean isSecured() {
     return akka.getBoolean(SecuredDefaults.SECURE);
   }
@@ -113,15 +114,16 @@ public record NodeConfig(
     return ServerPlugins.on(akka.getString(ServerPlugins.PATH_CONFIG));
   }
 
-  /** A setting with Kafka's name, or what to use without it. */
+  /**
+ * Returns a setting by its Kafka name, or the given default.
+ */
   public String kafka(String name, String otherwise) {
     return kafka.getOrDefault(name, otherwise);
   }
 
   /**
-   * {@code log.dirs}, else {@code log.dir}; empty for the directory in the data directory, which
-   * also stands for the data directory itself.
-   */
+ * Returns {@code log.dirs}, or else {@code log.dir}. An empty list stands for the {@code partitions} directory in the data directory, and so does an entry that is the data directory itself.
+ */
   public List<Path> logDirs() {
     return DataLocation.directories(kafka).stream()
         .map(path ->
@@ -129,7 +131,9 @@ public record NodeConfig(
         .toList();
   }
 
-  /** A whole number with Kafka's name. */
+  /**
+ * Returns an integer setting by its Kafka name, or the given default.
+ */
   public int kafkaInt(String name, int otherwise) {
     String value = kafka.get(name);
     if (value == null) {
@@ -143,7 +147,9 @@ public record NodeConfig(
     }
   }
 
-  /** A whole number with Kafka's name. */
+  /**
+ * Returns a long setting by its Kafka name, or the given default.
+ */
   public long kafkaLong(String name, long otherwise) {
     String value = kafka.get(name);
     if (value == null) {

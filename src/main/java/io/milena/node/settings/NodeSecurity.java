@@ -22,31 +22,38 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a node's listeners ask of their connections, and what the node does at those of others, by
- * Kafka's settings. Certificates are taken over while the node runs. Thread-safe.
+ * The TLS configuration of a node's listeners and of its connections to other nodes, according to Kafka's settings. Certificates are reloaded while the node runs. This class is thread-safe.
  */
 public final class NodeSecurity {
 
   private static final Logger LOG = LoggerFactory.getLogger(NodeSecurity.class);
 
-  /** By listener, of those that are encrypted. */
+  /**
+ * The TLS context of each encrypted listener, by listener name.
+ */
   private volatile Map<String, TlsContext> tls = Map.of();
 
   private volatile @Nullable TlsContext ofNodes;
 
-  /** Where a secured node has its certificates. */
+  /**
+ * The certificate directory of a secured node.
+ */
   private final Optional<Path> directory;
 
   private final ListenerSettings listeners;
   private final Set<String> controllers;
   private final boolean isHttpEncrypted;
 
-  /** In place of a listener's name, as in {@code listener.name.http.ssl.client.auth}. */
+  /**
+ * The listener name of the HTTP port, as in {@code listener.name.http.ssl.client.auth}.
+ */
   static final String HTTP = "HTTP";
 
   private static final String CLIENT_AUTH = BrokerSecurityConfigs.SSL_CLIENT_AUTH_CONFIG;
 
-  /** Why a listener's new certificates were refused, which is said once. */
+  /**
+ * The last reason why each listener's new certificates were rejected, so that it is logged only once.
+ */
   private final Map<String, String> refused = new HashMap<>();
 
   private Map<String, String> settings;
@@ -87,13 +94,12 @@ public final class NodeSecurity {
   }
 
   /**
-   * Reads the certificates, unless a secured node is yet to make them: then {@link #load} does.
-   *
-   * @param kafka settings by Kafka's names
-   * @param isHttpEncrypted whether the HTTP port speaks TLS
-   * @param secured the data directory, if the node is secured
-   * @throws StartupException for what is wrong with them
-   */
+ * Loads the certificates. If a secured node has not created them yet, {@link #load} must be called later.
+ * @param kafka the settings under Kafka's names
+ * @param isHttpEncrypted whether the HTTP port uses TLS
+ * @param secured the data directory, if the node is secured
+ * @throws StartupException if the certificates or TLS settings are invalid
+ */
   static NodeSecurity of(
       Map<String, String> kafka,
       ListenerSettings listeners,
@@ -109,10 +115,9 @@ public final class NodeSecurity {
   }
 
   /**
-   * Reads the certificates anew.
-   *
-   * @throws StartupException for what is wrong with them
-   */
+ * Loads or reloads the certificates.
+ * @throws StartupException if the certificates or TLS settings are invalid
+ */
   public synchronized void load() {
     Map<String, TlsContext> read = new HashMap<>();
     String betweenNodes = listeners.betweenNodes().name();
@@ -145,11 +150,10 @@ public final class NodeSecurity {
   }
 
   /**
-   * Where a listener listens, with what it asks of its connections.
-   *
-   * @param logins has clients log in; null where they need not
-   * @param principals the custom principal builder of a listener without SASL, if any
-   */
+ * Returns the bind address of a listener together with its security requirements.
+ * @param logins authenticates clients; null if the listener does not use SASL
+ * @param principals the custom principal builder of a listener without SASL, if any
+ */
   ListenAddress address(
       KafkaListener listener, @Nullable Logins logins, @Nullable PrincipalPlugin principals) {
     return new ListenAddress(
@@ -160,33 +164,45 @@ public final class NodeSecurity {
             tls.get(listener.name()), logins, principals, controllers.contains(listener.name())));
   }
 
-  /** What encrypts the HTTP port, where it is encrypted. */
+  /**
+ * Returns the TLS context of the HTTP port, or null if it is not encrypted.
+ */
   public @Nullable TlsContext http() {
     return isHttpEncrypted ? tls.get(HTTP) : null;
   }
 
-  /** Whether any listener lets in only who shows a certificate. */
+  /**
+ * Returns whether any listener requires a client certificate.
+ */
   boolean requiresCertificates() {
     return tls.values().stream().anyMatch(TlsContext::requiresCertificates);
   }
 
-  /** What this node does at the listeners of other nodes. */
+  /**
+ * Returns the security configuration for connections to other nodes.
+ */
   public PeerSecurity betweenNodes() {
     return new PeerSecurity(
         directory.isPresent() ? ofNodes : tls.get(listeners.betweenNodes().name()));
   }
 
-  /** By which the nodes of a secured cluster know each other, at every port; null in any other. */
+  /**
+ * Returns the TLS context with which the nodes of a secured cluster authenticate each other on every port, or null if the cluster is not secured.
+ */
   public @Nullable TlsContext ofNodes() {
     return ofNodes;
   }
 
-  /** Whether there are certificates that may have to be renewed. */
+  /**
+ * Returns whether there are certificates that may need to be reloaded.
+ */
   public boolean hasCertificates() {
     return !tls.isEmpty();
   }
 
-  /** Why a listener could not take these settings over, if one could not; reads files. */
+  /**
+ * Validates proposed settings, and returns the reason if a listener could not apply them. Blocks on file I/O.
+ */
   public synchronized Optional<String> refusal(Map<String, String> proposed) {
     try {
       tls.values().forEach(context -> context.check(withClientAuthOfKafka(proposed)));
@@ -196,13 +212,17 @@ public final class NodeSecurity {
     }
   }
 
-  /** Takes over what AlterConfigs has changed; reads files. */
+  /**
+ * Applies a dynamic configuration change. Blocks on file I/O.
+ */
   public synchronized void change(Map<String, String> newest) {
     settings = withClientAuthOfKafka(newest);
     renew();
   }
 
-  /** Takes over certificates whose files have changed; looks at each file. */
+  /**
+ * Checks every certificate file, and reloads those that have changed.
+ */
   public synchronized void renew() {
     tls.forEach(
         (listener, context) -> renew("listener " + listener, () -> context.renew(settings)));
@@ -213,12 +233,12 @@ public final class NodeSecurity {
     try {
       if (renewal.getAsBoolean()) {
         refused.remove(user);
-        LOG.info("{} has new certificates, for connections from now on", user);
+        LOG.info("Reloaded the certificates of {}; new connections use them", user);
       }
     } catch (ConfigException wrong) {
       String reason = String.valueOf(wrong.getMessage());
       if (!reason.equals(refused.put(user, reason))) {
-        LOG.warn("{} goes on with the certificates it has: {}", user, reason);
+        LOG.warn("Cannot reload the certificates of {}, so the current ones remain in use: {}", user, reason);
       }
     }
   }

@@ -12,7 +12,9 @@ import java.util.Map;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What parts of a node are told of its effective configuration, whose values have been checked. */
+/**
+ * Builds the settings of various components from a node's effective configuration, which has already been validated.
+ */
 public final class NodeSettings {
 
   private static final Logger LOG = LoggerFactory.getLogger(NodeSettings.class);
@@ -28,7 +30,9 @@ public final class NodeSettings {
         Double.parseDouble(value(values, "log.cleaner.io.max.bytes.per.second")));
   }
 
-  /** Knows no quota yet. */
+  /**
+ * Creates a quota manager that has no quotas yet.
+ */
   public static QuotaManager quotas(Map<String, String> values) {
     return new QuotaManager(
         new QuotaWindow(
@@ -38,7 +42,9 @@ public final class NodeSettings {
             number(values, "controller.quota.window.size.seconds")));
   }
 
-  /** Looks names of hosts up. */
+  /**
+ * Returns the connection limits. Blocks on host name lookups.
+ */
   static ConnectionLimits connections(Map<String, String> values) {
     Map<InetAddress, Integer> overrides = new HashMap<>();
     for (String entry : value(values, "max.connections.per.ip.overrides").split(",", -1)) {
@@ -52,7 +58,7 @@ public final class NodeSettings {
           }
         } catch (UnknownHostException unknown) {
           LOG.warn(
-              "max.connections.per.ip.overrides names host {}, which is not known: it is left out",
+              "Ignoring the unknown host {} in max.connections.per.ip.overrides",
               host);
         }
       }
@@ -65,12 +71,11 @@ public final class NodeSettings {
   }
 
   /**
-   * Bytes per second.
-   *
-   * @param leading {@code leader.replication.throttled.rate}
-   * @param following {@code follower.replication.throttled.rate}
-   * @param moving {@code replica.alter.log.dirs.io.max.bytes.per.second}
-   */
+ * Replication rate limits, in bytes per second.
+ * @param leading {@code leader.replication.throttled.rate}
+ * @param following {@code follower.replication.throttled.rate}
+ * @param moving {@code replica.alter.log.dirs.io.max.bytes.per.second}
+ */
   public record Rates(long leading, long following, long moving) {}
 
   public static Rates rates(Map<String, String> values) {

@@ -15,9 +15,7 @@ import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.common.config.ConfigDef;
 
 /**
- * A configuration file as Kafka's brokers have them, {@code server.properties}: by the rules of
- * {@link Properties}, with the configuration providers it names (KIP-297). Besides, {@code ${NAME}}
- * and {@code ${env:NAME}} stand for a variable of the environment, if there is one.
+ * Reads a Kafka broker configuration file ({@code server.properties}) in the syntax of {@link Properties}, and applies the configuration providers that it specifies (KIP-297). In addition, {@code ${NAME}} and {@code ${env:NAME}} are replaced by the environment variable, if it is set.
  */
 final class PropertiesFile {
 
@@ -26,16 +24,17 @@ final class PropertiesFile {
 
   private PropertiesFile() {}
 
-  /** Whether a file is one by its name; others are HOCON. */
+  /**
+ * Returns whether the name of a file indicates a properties file. All other files are HOCON.
+ */
   static boolean isOne(Path file) {
     return file.toString().endsWith(".properties");
   }
 
   /**
-   * Its settings, without the white space around values.
-   *
-   * @throws StartupException for a file that cannot be read
-   */
+ * Returns the settings in a file, with whitespace stripped from the values.
+ * @throws StartupException if the file cannot be read
+ */
   static Map<String, String> read(Path file, Map<String, String> environment) {
     Properties properties = new Properties();
     try (InputStream bytes = Files.newInputStream(file)) {

@@ -15,7 +15,9 @@ public final class ReplicaSettings {
 
   private ReplicaSettings() {}
 
-  /** How often the common chores of the replicas are done. */
+  /**
+ * Returns the intervals of the replicas' periodic maintenance tasks.
+ */
   public static LocalReplicas.Intervals intervals(NodeConfig config) {
     return new LocalReplicas.Intervals(
         millis(config, "log.retention.check.interval.ms", 300_000),
@@ -23,7 +25,9 @@ public final class ReplicaSettings {
         millis(config, "log.flush.offset.checkpoint.interval.ms", 60_000));
   }
 
-  /** For how long an in-sync replica may lack something. */
+  /**
+ * Returns how long a replica may lag before it is removed from the ISR.
+ */
   public static Duration lagMax(NodeConfig config) {
     return millis(config, "replica.lag.time.max.ms", 30_000);
   }
@@ -33,10 +37,9 @@ public final class ReplicaSettings {
   }
 
   /**
-   * What holds for the replicas of a topic.
-   *
-   * @param staticConfig of the node, under Kafka's names
-   */
+ * Returns the effective configuration of a topic's replicas.
+ * @param staticConfig the node's static configuration, under Kafka's names
+ */
   public static ReplicaConfig ofTopic(
       MetadataImage image, Map<String, String> staticConfig, String topic) {
     Map<String, String> values = EffectiveConfigs.effectiveTopicConfig(image, staticConfig, topic);

@@ -12,7 +12,9 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.config.ConfigException;
 import org.jspecify.annotations.Nullable;
 
-/** How one logs in to the Kafka listeners of nodes, from the node's configuration. */
+/**
+ * Builds the authentication settings of the listeners from the node's configuration.
+ */
 public final class SaslSettings {
 
   private SaslSettings() {}
@@ -74,19 +76,17 @@ public final class SaslSettings {
   }
 
   /**
-   * Whether any listener serves only who has logged in, or has a certificate: then so does the HTTP
-   * port.
-   */
+ * Returns whether any listener requires SASL authentication or a client certificate. If so, the HTTP port requires authentication too.
+ */
   public static boolean isLoginRequired(NodeConfig config) {
     return config.listeners().all().stream().anyMatch(KafkaListener::isSasl)
         || config.security().requiresCertificates();
   }
 
   /**
-   * How this node logs in to the nodes of a cluster that it is to join; null where it need not.
-   *
-   * @throws StartupException for what is wrong with the settings of the listener between nodes
-   */
+ * Returns how this node authenticates to the cluster that it joins, or null if it does not need to.
+ * @throws StartupException if the settings of the inter-node listener are invalid
+ */
   public static @Nullable PeerLogin ofNewcomer(NodeConfig config) {
     KafkaListener listener = config.listeners().betweenNodes();
     try {

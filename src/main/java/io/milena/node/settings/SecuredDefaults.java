@@ -7,33 +7,48 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * What {@code milena.secure} sets of Kafka's settings, where nothing else is said: logins over TLS,
- * by certificates that the node makes itself, and rights by ACLs.
+ * The defaults that {@code milena.secure} gives Kafka's settings: SASL authentication over TLS with certificates that the node issues itself, and authorization with ACLs.
  */
 public final class SecuredDefaults {
 
-  /** Setting of a cluster that lets in who logs in, and nodes that were let in by a token. */
+  /**
+ * The setting that requires clients to authenticate and new nodes to present a join token.
+ */
   public static final String SECURE = "milena.secure";
 
-  /** Protocol of the listeners. */
+  /**
+ * The security protocol of the listeners.
+ */
   public static final String PROTOCOL = "SASL_SSL";
 
-  /** Who may do everything from the beginning. */
+  /**
+ * The name of the initial super user.
+ */
   public static final String ADMINISTRATOR = "admin";
 
-  /** What listeners show: key and certificates. */
+  /**
+ * The file with the key and certificate chain that listeners present to clients.
+ */
   public static final String LISTENER = "listener.pem";
 
-  /** What nodes show each other. */
+  /**
+ * The file with the key and certificate chain that nodes present to each other.
+ */
   public static final String NODE = "node.pem";
 
-  /** Whom they trust: the cluster's authority. */
+  /**
+ * The file with the cluster's CA certificate, which nodes trust.
+ */
   public static final String AUTHORITY = "ca.pem";
 
-  /** Whom clients trust at listeners. */
+  /**
+ * The file with the CA certificates that clients trust.
+ */
   public static final String TRUSTED = "trusted.pem";
 
-  /** Of the JDK's, those that scanners have nothing to say about: for TLS 1.3, then for 1.2. */
+  /**
+ * The JDK's cipher suites that security scanners do not flag: first for TLS 1.3, then for TLS 1.2.
+ */
   private static final String CIPHER_SUITES =
       String.join(
           ",",
@@ -49,12 +64,16 @@ public final class SecuredDefaults {
 
   private SecuredDefaults() {}
 
-  /** Where a node keeps its keys and certificates. */
+  /**
+ * Returns the directory of a node's keys and certificates.
+ */
   public static Path directory(Path dataDirectory) {
     return dataDirectory.toAbsolutePath().normalize().resolve("security");
   }
 
-  /** Adds what is not there. */
+  /**
+ * Adds the defaults for all settings that are not set.
+ */
   static void apply(StartOptions options, Map<String, String> kafka) {
     Path directory = directory(options.dataDirectory());
     options.kafka().ifPresent(address -> kafka.put("listeners", PROTOCOL + "://" + address));
@@ -69,7 +88,7 @@ public final class SecuredDefaults {
             "PEM",
             "ssl.truststore.location",
             directory.resolve(TRUSTED).toString(),
-            // A node gets other names, and owners put certificates of their own in place of ours.
+            // A node's host names can change, and operators can install their own certificates.
             "ssl.allow.dn.changes",
             "true",
             "ssl.allow.san.changes",
@@ -85,15 +104,14 @@ public final class SecuredDefaults {
   }
 
   /**
-   * Whether the node has made its certificates, which it does at its first start.
-   *
-   * @throws StartupException where nodes would not talk to each other by TLS
-   */
+ * Returns whether the node has created its certificates, which it does on its first start.
+ * @throws StartupException if the inter-node listener does not use TLS
+ */
   static boolean hasCertificates(Path dataDirectory, ListenerSettings listeners) {
     KafkaListener betweenNodes = listeners.betweenNodes();
     if (!NodeSecurity.isEncrypted(betweenNodes.protocol())) {
       throw StartupException.wrongConfiguration(
-          "%s is set, and listener %s would show everybody what nodes tell each other: make it %s://%s in %s, which %s may have"
+          "%s is set, but listener %s would carry inter-node traffic unencrypted: make it %s://%s in %s, which may be set in %s"
               .formatted(
                   SECURE,
                   betweenNodes.name(),

@@ -17,33 +17,34 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What the files and the command line say together: later files win over earlier ones, the command
- * line over all.
- *
- * @param merged everything, at its path
+ * The merged configuration files and command line. Later files override earlier ones, and the command line overrides all files.
+ * @param merged all settings, each at its path
  * @param kafka the settings with Kafka's names, as strings
  */
 record Sources(Config merged, Map<String, String> kafka) {
 
   private static final String JOIN = "milena.cluster.join";
 
-  /** Where a command line would show it to others. */
+  /**
+ * The token is passed in the environment, because other users can see a command line.
+ */
   private static final String TOKEN_VARIABLE = "MILENA_TOKEN";
 
-  /** What Kafka's files count on where they say nothing; a node without one stays by itself. */
+  /**
+ * Kafka's default, which applies with a properties file. Otherwise a node listens on loopback only.
+ */
   private static final String KAFKAS_LISTENERS = "PLAINTEXT://:9092";
 
   /**
-   * Reads them.
-   *
-   * @throws StartupException for a file that is not there or cannot be read
-   */
+ * Reads and merges the sources.
+ * @throws StartupException if a file is missing or cannot be read
+ */
   static Sources of(StartOptions options, Map<String, String> environment) {
     List<Config> sources = new ArrayList<>();
     for (Path path : options.configFiles()) {
       if (!Files.isRegularFile(path)) {
         throw StartupException.wrongConfiguration(
-            "configuration file " + path + " is not there: check --config");
+            "configuration file " + path + " does not exist: check --config");
       }
       sources.add(PropertiesFile.isOne(path) ? properties(path, environment) : parse(path));
     }
@@ -80,7 +81,9 @@ record Sources(Config merged, Map<String, String> kafka) {
     return new Sources(merged, kafka);
   }
 
-  /** Kafka has both {@code a.b} and {@code a.b.c}, which are no paths of one tree. */
+  /**
+ * Reads a properties file. Kafka's names are quoted, because Kafka has both {@code a.b} and {@code a.b.c}, which cannot both be paths in one HOCON tree.
+ */
   private static Config properties(Path path, Map<String, String> environment) {
     Map<String, String> settings = new HashMap<>();
     PropertiesFile.read(path, environment)

@@ -8,15 +8,13 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What the command line of a node says.
- *
+ * The command-line options of a node.
  * @param dataDirectory {@code --data}
  * @param kafka {@code --kafka HOST:PORT}
- * @param http {@code --http HOST:PORT}, auto, or off
- * @param cluster {@code --cluster HOST:PORT}: where the other nodes reach this one
- * @param join {@code --join HOST:PORT[,HOST:PORT...]}: Kafka listeners of the cluster's nodes; or
- *     none, to found a cluster alone though a file names nodes to join
- * @param configFiles {@code --config}, later ones win
+ * @param http {@code --http HOST:PORT}, {@code auto} or {@code off}
+ * @param cluster {@code --cluster HOST:PORT}: the address at which other nodes reach this one
+ * @param join {@code --join HOST:PORT[,HOST:PORT...]}: the Kafka listeners of the cluster's nodes; or {@code none}, to bootstrap a cluster alone even if a file specifies join addresses
+ * @param configFiles {@code --config}; later files override earlier ones
  * @param overrides {@code -o key=value}
  */
 public record StartOptions(
@@ -29,10 +27,9 @@ public record StartOptions(
     Map<String, String> overrides) {
 
   /**
-   * Reads a node's arguments.
-   *
-   * @throws StartupException for an option it does not know or one without its value
-   */
+ * Parses a node's arguments.
+ * @throws StartupException if an option is unknown or has no value
+ */
   public static StartOptions parse(String[] arguments) {
     Path data = Path.of("data");
     Optional<String> kafka = Optional.empty();

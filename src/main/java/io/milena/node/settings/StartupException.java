@@ -3,18 +3,23 @@ package io.milena.node.settings;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node cannot start; the message says what is wrong with what and what to do, for the person who
- * started it.
+ * Thrown if a node cannot start. The message tells the operator what the problem is and how to fix it.
  */
 public class StartupException extends RuntimeException {
 
-  /** Exit code of a node that cannot start. */
+  /**
+ * The exit code for a general startup failure.
+ */
   static final int FAILED = 1;
 
-  /** Exit code of a node whose arguments or configuration are wrong. */
+  /**
+ * The exit code for invalid arguments or configuration.
+ */
   public static final int WRONG_CONFIGURATION = 2;
 
-  /** Exit code of a node whose port or data directory another process uses. */
+  /**
+ * The exit code if another process uses a port or the data directory.
+ */
   public static final int IN_USE = 5;
 
   private final int exitCode;
@@ -32,30 +37,37 @@ public class StartupException extends RuntimeException {
     this.exitCode = exitCode;
   }
 
-  /** An argument or a setting is not what it must be. */
+  /**
+ * Returns an exception for an invalid argument or setting.
+ */
   public static StartupException wrongConfiguration(String message) {
     return new StartupException(message, null, WRONG_CONFIGURATION);
   }
 
-  /** As {@link #wrongConfiguration(String)}, found by {@code cause}. */
+  /**
+ * Returns an exception for an invalid argument or setting, with its cause.
+ */
   public static StartupException wrongConfiguration(String message, Throwable cause) {
     return new StartupException(message, cause, WRONG_CONFIGURATION);
   }
 
-  /** Another process uses what this node needs for itself. */
+  /**
+ * Returns an exception for a port or directory that another process uses.
+ */
   public static StartupException inUse(String message) {
     return new StartupException(message, null, IN_USE);
   }
 
-  /** As {@link #inUse(String)}, found by {@code cause}. */
+  /**
+ * Returns an exception for a port or directory that another process uses, with its cause.
+ */
   public static StartupException inUse(String message, Throwable cause) {
     return new StartupException(message, cause, IN_USE);
   }
 
   /**
-   * Whatever ends a start, as a sentence. What nobody has foreseen says at least what it is, and
-   * how to see where it comes from.
-   */
+ * Converts any startup failure to an exception with a readable message. For an unexpected failure, the message names the root cause and explains how to get the stack trace.
+ */
   public static StartupException of(Throwable failure) {
     if (failure instanceof StartupException said) {
       return said;
@@ -64,20 +76,22 @@ public class StartupException extends RuntimeException {
     while (cause.getCause() != null) {
       cause = cause.getCause();
     }
-    if (cause instanceof OutOfMemoryError) { // Of threads, mostly: a full heap ends the process.
+    if (cause instanceof OutOfMemoryError) { // Usually threads: a full heap is fatal.
       return new StartupException(
-          "the node cannot start, as the process gets no more threads, memory or memory maps (%s): raise what limits them (ulimit -u, ulimit -v, TasksMax, pids.max, vm.max_map_count)"
+          "the node cannot start, because the process cannot get more threads, memory or memory maps (%s): raise the relevant limit (ulimit -u, ulimit -v, TasksMax, pids.max, vm.max_map_count)"
               .formatted(cause.getMessage()),
           failure);
     }
     String text = cause.getMessage() == null ? "" : ": " + cause.getMessage();
     return new StartupException(
-        "the node cannot start, for a reason that it does not know (%s%s). Start it with --debug to see where that comes from, and please report it"
+        "the node cannot start because of an unexpected error (%s%s). Start it with --debug to see the stack trace, and please report the error"
             .formatted(cause.getClass().getSimpleName(), text),
         failure);
   }
 
-  /** What the process ends with; the {@code milena} command's help lists the codes. */
+  /**
+ * Returns the exit code of the process. The help of the {@code milena} command lists the codes.
+ */
   public int exitCode() {
     return exitCode;
   }

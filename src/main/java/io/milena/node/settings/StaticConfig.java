@@ -10,7 +10,7 @@ import java.util.stream.Collectors;
 import org.apache.kafka.common.config.ConfigException;
 
 /**
- * What the file and the command line of a node come to, under Kafka's names: tools are shown it.
+ * Builds a node's static configuration from its files and command line, under Kafka's names. Admin tools display it.
  */
 public final class StaticConfig {
 

@@ -11,7 +11,9 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
-/** Settings that no node reads: misspelt, as a rule. */
+/**
+ * Reports unknown settings, which are usually misspelled.
+ */
 public final class UnknownSettings {
 
   private static final String OWN = "milena";
@@ -19,10 +21,9 @@ public final class UnknownSettings {
   private UnknownSettings() {}
 
   /**
-   * A sentence for each, with the setting that was meant, where one is alike.
-   *
-   * @param withKafkasNames those at the top level, where Kafka's names are
-   */
+ * Returns a message for each unknown setting, with a suggestion if a known name is similar.
+ * @param withKafkasNames the unknown settings at the top level, where Kafka's names are
+ */
   public static List<String> describe(NodeConfig config, List<String> withKafkasNames) {
     Set<String> known = own(NodeConfig.DEFAULTS);
     return Stream.concat(
@@ -39,10 +40,12 @@ public final class UnknownSettings {
         Spelling.nearest(name, known, name.length() / 4)
             .map(each -> "did you mean " + each + "?")
             .orElse("check its spelling");
-    return "setting %s is ignored, as no node knows it: %s".formatted(name, meant);
+    return "Ignoring the unknown setting %s: %s".formatted(name, meant);
   }
 
-  /** The names of Milena's own settings, also of those whose value is null. */
+  /**
+ * Returns the names of the {@code milena} settings, including those whose value is null.
+ */
   static Set<String> own(Config config) {
     Set<String> names = new TreeSet<>();
     addNames(names, OWN, config.getObject(OWN));

@@ -2,14 +2,16 @@ package io.milena.node.settings;
 
 import java.util.Map;
 
-/** Reads settings that are whole numbers. */
+/**
+ * Reads integer settings.
+ */
 final class WholeNumbers {
 
   private WholeNumbers() {}
 
   /**
-   * @param otherwise where it is not set
-   */
+ * @param otherwise the default value
+ */
   static int of(Map<String, String> values, String name, int otherwise) {
     String value = values.get(name);
     if (value == null) {

@@ -1,4 +1,6 @@
-/** A node's configuration: the file, the command line, and what each part is told of them. */
+/**
+ * Loads a node's configuration from files and the command line, and derives the settings of each component from it.
+ */
 @NullMarked
 package io.milena.node.settings;
 
