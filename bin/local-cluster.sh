@@ -142,7 +142,7 @@ cluster_banner() {
     echo "  node $(ready_value "$dir" node.id)  Kafka $(ready_value "$dir" kafka)${http:+  HTTP $http}  pid $(ready_value "$dir" pid)"
   done
   echo "  data $data/node-N, logs $data/node-N/logs/milena.log"
-  [[ -z ${log_starts[1]:-} ]] || banner "$data/node-1/logs/milena.log" "${log_starts[1]}" | sed -n '/^Clients log in/,/^Try/{/^Try/!p;}'
+  [[ -z ${log_starts[1]:-} ]] || banner "$data/node-1/logs/milena.log" "${log_starts[1]}" | sed -n '/^Clients authenticate/,/^Try/{/^Try/!p;}'
   if [[ $daemon == true ]]; then echo "Try next:"; else echo "Try, in another terminal:"; fi
   sed -n '/^Try/,/^Stop it with/p' "$data/node-1/logs/milena.log" | grep '^  ' | tail -n 3 | sed -n '1{h;s/topics create hello --partitions 3/cluster/p;g;};p'
   echo "  kill -9 \$(cat $data/node-$nodes/milena.pid); bin/milena start --daemon --data $data/node-$nodes"

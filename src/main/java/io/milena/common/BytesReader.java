@@ -11,7 +11,8 @@ import java.util.function.Supplier;
 import org.apache.kafka.common.Uuid;
 
 /**
- * Reads the encoding of {@link BytesWriter}. Malformed input causes an {@link UnreadableBytesException}.
+ * Reads the encoding of {@link BytesWriter}. Malformed input causes an {@link
+ * UnreadableBytesException}.
  */
 public final class BytesReader {
 
@@ -20,16 +21,14 @@ public final class BytesReader {
   private int version;
 
   /**
- * @param what a description of the input for error messages
- */
+   * @param what a description of the input for error messages
+   */
   public BytesReader(byte[] bytes, String what) {
     this.bytes = ByteBuffer.wrap(bytes);
     this.what = what;
   }
 
-  /**
- * Returns the format version, once it has been read and set.
- */
+  /** Returns the format version, once it has been read and set. */
   public int version() {
     return version;
   }
@@ -38,9 +37,7 @@ public final class BytesReader {
     version = newVersion;
   }
 
-  /**
- * Runs a reader that must consume exactly the remaining bytes, and returns its result.
- */
+  /** Runs a reader that must consume exactly the remaining bytes, and returns its result. */
   public <T> T whole(Supplier<T> reader) {
     T result;
     try {
@@ -89,8 +86,9 @@ public final class BytesReader {
   }
 
   /**
- * Reads the number of items that follow. Each item takes at least one byte, so a corrupt count cannot cause a large allocation.
- */
+   * Reads the number of items that follow. Each item takes at least one byte, so a corrupt count
+   * cannot cause a large allocation.
+   */
   public int count() {
     int count = int32();
     if (count < 0 || count > bytes.remaining()) {
@@ -130,9 +128,7 @@ public final class BytesReader {
     return items;
   }
 
-  /**
- * Returns an exception that reports corruption at the current position.
- */
+  /** Returns an exception that reports corruption at the current position. */
   public UnreadableBytesException damaged(String how) {
     return new UnreadableBytesException(
         what + " is corrupt at byte " + bytes.position() + ": it " + how);

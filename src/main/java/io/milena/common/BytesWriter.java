@@ -9,22 +9,20 @@ import java.util.function.Consumer;
 import org.apache.kafka.common.Uuid;
 
 /**
- * Writes values in a compact binary encoding, which {@link BytesReader} reads. Numbers are zigzag varints (LEB128), strings are length-prefixed UTF-8, and UUIDs take 16 bytes. A list is prefixed with its size, and an optional value with a byte of 0 or 1.
+ * Writes values in a compact binary encoding, which {@link BytesReader} reads. Numbers are zigzag
+ * varints (LEB128), strings are length-prefixed UTF-8, and UUIDs take 16 bytes. A list is prefixed
+ * with its size, and an optional value with a byte of 0 or 1.
  */
 public final class BytesWriter {
 
   private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
 
-  /**
- * Returns the bytes written so far.
- */
+  /** Returns the bytes written so far. */
   public byte[] toByteArray() {
     return bytes.toByteArray();
   }
 
-  /**
- * Writes an unsigned byte (0 to 255).
- */
+  /** Writes an unsigned byte (0 to 255). */
   public void u8(int value) {
     bytes.write(value);
   }
@@ -33,9 +31,7 @@ public final class BytesWriter {
     u8(value ? 1 : 0);
   }
 
-  /**
- * Writes a zigzag varint: seven bits per byte, least significant first.
- */
+  /** Writes a zigzag varint: seven bits per byte, least significant first. */
   public void number(long value) {
     long rest = (value << 1) ^ (value >> 63);
     while ((rest & ~0x7FL) != 0) {
@@ -45,9 +41,7 @@ public final class BytesWriter {
     u8((int) rest);
   }
 
-  /**
- * Writes a length-prefixed byte array.
- */
+  /** Writes a length-prefixed byte array. */
   public void bytes(byte[] value) {
     number(value.length);
     bytes.writeBytes(value);
@@ -74,9 +68,7 @@ public final class BytesWriter {
     }
   }
 
-  /**
- * Writes the number of items, then calls {@code item} to write each.
- */
+  /** Writes the number of items, then calls {@code item} to write each. */
   public <T> void list(Collection<T> items, Consumer<T> item) {
     number(items.size());
     items.forEach(item);

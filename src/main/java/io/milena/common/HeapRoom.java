@@ -6,20 +6,20 @@ import java.lang.management.MemoryType;
 import java.lang.management.MemoryUsage;
 
 /**
- * Checks whether the heap can hold more long-lived state. The process exits when its heap is full, so requests for state that clients can create without limit are rejected before that happens.
+ * Checks whether the heap can hold more long-lived state. The process exits when its heap is full,
+ * so requests for state that clients can create without limit are rejected before that happens.
  */
 public final class HeapRoom {
 
-  /**
- * The threshold, in percent of the old generation, which is two thirds of the heap.
- */
+  /** The threshold, in percent of the old generation, which is two thirds of the heap. */
   private static final int USED_MAX = 95;
 
   private HeapRoom() {}
 
   /**
- * Returns whether so much of the heap is in use after garbage collection that no more long-lived state should be created.
- */
+   * Returns whether so much of the heap is in use after garbage collection that no more long-lived
+   * state should be created.
+   */
   public static boolean isScarce() {
     Runtime runtime = Runtime.getRuntime();
     // The first check is cheap and almost always sufficient.
@@ -28,8 +28,8 @@ public final class HeapRoom {
   }
 
   /**
- * Checks the usage after the last collection, if any, because the current usage includes garbage.
- */
+   * Checks the usage after the last collection, if any, because the current usage includes garbage.
+   */
   private static boolean isFull(MemoryPoolMXBean pool) {
     MemoryUsage collected = pool.getCollectionUsage();
     return pool.getType() == MemoryType.HEAP

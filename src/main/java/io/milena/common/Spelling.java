@@ -4,25 +4,19 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.Optional;
 
-/**
- * Suggests corrections for misspelled names.
- */
+/** Suggests corrections for misspelled names. */
 public final class Spelling {
 
   private Spelling() {}
 
-  /**
- * Returns the most similar known name, if its edit distance is at most {@code lettersMax}.
- */
+  /** Returns the most similar known name, if its edit distance is at most {@code lettersMax}. */
   public static Optional<String> nearest(String name, Collection<String> known, int lettersMax) {
     return known.stream()
         .min(Comparator.comparingInt(each -> distance(name, each)))
         .filter(each -> distance(name, each) <= lettersMax);
   }
 
-  /**
- * Returns the Levenshtein distance between two strings.
- */
+  /** Returns the Levenshtein distance between two strings. */
   private static int distance(String from, String to) {
     int[] costs = new int[to.length() + 1];
     for (int j = 0; j < costs.length; j++) {

@@ -1,8 +1,6 @@
 package io.milena.common;
 
-/**
- * The clock of the operating system.
- */
+/** The clock of the operating system. */
 enum SystemClock implements Clock {
   INSTANCE;
 

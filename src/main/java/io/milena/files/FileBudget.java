@@ -4,18 +4,23 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Divides the file descriptors of the process among their users.
+ *
  * <ul>
- * <li>Some are reserved for work that must never stop: the metadata journal, flushes, checkpoints, new files, connections to other nodes and class loading.
- * <li>Connections may use three quarters of the rest.
- * <li>Logs get what connections do not use, and at least a quarter. That is enough, because they can close any file that is not currently being read or written.
+ *   <li>Some are reserved for work that must never stop: the metadata journal, flushes,
+ *       checkpoints, new files, connections to other nodes and class loading.
+ *   <li>Connections may use three quarters of the rest.
+ *   <li>Logs get what connections do not use, and at least a quarter. That is enough, because they
+ *       can close any file that is not currently being read or written.
  * </ul>
+ *
  * <p>This class is thread-safe.
  */
 public final class FileBudget {
 
   /**
- * A running node has about 130 files open besides connections and logs, and about 30 threads that each open one file at a time.
- */
+   * A running node has about 130 files open besides connections and logs, and about 30 threads that
+   * each open one file at a time.
+   */
   static final int SET_ASIDE = 256;
 
   private static final FileBudget PROCESS = new FileBudget(FileLimit.ofProcess());
@@ -25,59 +30,51 @@ public final class FileBudget {
   private final AtomicInteger connections = new AtomicInteger();
 
   /**
- * @param limit the maximum number of open file descriptors
- */
+   * @param limit the maximum number of open file descriptors
+   */
   FileBudget(int limit) {
     this.limit = limit;
     this.shared = limit - Math.min(SET_ASIDE, limit / 2);
   }
 
-  /**
- * Returns the budget of this process.
- */
+  /** Returns the budget of this process. */
   public static FileBudget ofProcess() {
     return PROCESS;
   }
 
-  /**
- * Returns the maximum number of open file descriptors ({@code ulimit -n}).
- */
+  /** Returns the maximum number of open file descriptors ({@code ulimit -n}). */
   public int limit() {
     return limit;
   }
 
   /**
- * Returns whether the limit is so low that even a lightly loaded node may run out of file descriptors.
- */
+   * Returns whether the limit is so low that even a lightly loaded node may run out of file
+   * descriptors.
+   */
   public boolean isShort() {
     return limit < 2 * SET_ASIDE;
   }
 
-  /**
- * Returns the maximum number of connections.
- */
+  /** Returns the maximum number of connections. */
   public int connectionsMax() {
     return shared - shared / 4;
   }
 
-  /**
- * Returns whether the budget allows another connection.
- */
+  /** Returns whether the budget allows another connection. */
   public boolean hasRoomForConnection() {
     return connections.get() < connectionsMax();
   }
 
   /**
- * Records that connections were opened or closed.
- * @param more the change in the number of open connections; negative if connections were closed
- */
+   * Records that connections were opened or closed.
+   *
+   * @param more the change in the number of open connections; negative if connections were closed
+   */
   public void countConnections(int more) {
     connections.addAndGet(more);
   }
 
-  /**
- * Returns how many log files may currently be open.
- */
+  /** Returns how many log files may currently be open. */
   int logFilesMax() {
     return Math.max(shared / 4, shared - connections.get());
   }

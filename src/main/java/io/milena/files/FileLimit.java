@@ -6,9 +6,7 @@ import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/**
- * Reads the file descriptor limit of this process ({@code ulimit -n}).
- */
+/** Reads the file descriptor limit of this process ({@code ulimit -n}). */
 final class FileLimit {
 
   private static final Path LINUX = Path.of("/proc/self/limits");
@@ -16,9 +14,7 @@ final class FileLimit {
 
   private FileLimit() {}
 
-  /**
- * Returns the limit, or {@link Integer#MAX_VALUE} if it is unlimited or unknown.
- */
+  /** Returns the limit, or {@link Integer#MAX_VALUE} if it is unlimited or unknown. */
   static int ofProcess() {
     try {
       // Querying the management bean would add much more to the startup time.
@@ -35,9 +31,11 @@ final class FileLimit {
   }
 
   /**
- * Returns the soft limit, which the JVM has raised to the hard limit.
- * @param limits the content of {@code /proc/self/limits}: one line per resource, with its name, soft limit and hard limit
- */
+   * Returns the soft limit, which the JVM has raised to the hard limit.
+   *
+   * @param limits the content of {@code /proc/self/limits}: one line per resource, with its name,
+   *     soft limit and hard limit
+   */
   static int parse(String limits) {
     for (String line : limits.split("\n", -1)) {
       if (line.startsWith(NAME)) {

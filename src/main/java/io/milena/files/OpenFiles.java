@@ -9,15 +9,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Bounds the number of open log files. Opening a file beyond the limit closes the least recently used ones, and {@link #restIdle} closes all idle files. This class is thread-safe.
+ * Bounds the number of open log files. Opening a file beyond the limit closes the least recently
+ * used ones, and {@link #restIdle} closes all idle files. This class is thread-safe.
  */
 public final class OpenFiles {
 
   private static final Logger LOG = LoggerFactory.getLogger(OpenFiles.class);
 
   /**
- * The number of extra files to close when the limit is exceeded, so that the next files can be opened without evicting others.
- */
+   * The number of extra files to close when the limit is exceeded, so that the next files can be
+   * opened without evicting others.
+   */
   private static final int REST_AT_ONCE = 16;
 
   private static final OpenFiles PROCESS = new OpenFiles(FileBudget.ofProcess()::logFilesMax);
@@ -25,48 +27,45 @@ public final class OpenFiles {
   private final IntSupplier max;
 
   /**
- * The open files in the order of the CLOCK algorithm: a file that was used since it was last visited stays open and moves to the end. Guarded by this.
- */
+   * The open files in the order of the CLOCK algorithm: a file that was used since it was last
+   * visited stays open and moves to the end. Guarded by this.
+   */
   private final ArrayDeque<RestingFile> open = new ArrayDeque<>();
 
   /**
- * @param max supplies the maximum number of open files, which is exceeded only if more are in use at once
- */
+   * @param max supplies the maximum number of open files, which is exceeded only if more are in use
+   *     at once
+   */
   OpenFiles(IntSupplier max) {
     this.max = max;
   }
 
-  /**
- * Returns the instance of this process, which is bounded by {@link FileBudget#ofProcess}.
- */
+  /** Returns the instance of this process, which is bounded by {@link FileBudget#ofProcess}. */
   public static OpenFiles ofProcess() {
     return PROCESS;
   }
 
-  /**
- * Returns a channel that opens its file on first use.
- */
+  /** Returns a channel that opens its file on first use. */
   public RestingFile file(RestingFile.Source source) {
     return new RestingFile(this, source);
   }
 
-  /**
- * Returns the number of open files.
- */
+  /** Returns the number of open files. */
   public synchronized int count() {
     return open.size();
   }
 
   /**
- * Closes the files that have not been used again since they were opened or since the last call.
- */
+   * Closes the files that have not been used again since they were opened or since the last call.
+   */
   public void restIdle() {
     rest(Integer.MAX_VALUE, count(), false);
   }
 
   /**
- * Opens a file and registers a call on it (see {@link RestingFile}). The caller must not hold the lock of any file.
- */
+   * Opens a file and registers a call on it (see {@link RestingFile}). The caller must not hold the
+   * lock of any file.
+   */
   FileChannel open(RestingFile file) throws IOException {
     int tooMany = count() + 1 - max.getAsInt();
     if (tooMany > 0) {
@@ -84,9 +83,11 @@ public final class OpenFiles {
   }
 
   /**
- * Closes some log files if an operation failed because too many files are open. Other parts of the process may have exceeded their share.
- * @return whether the operation is worth retrying
- */
+   * Closes some log files if an operation failed because too many files are open. Other parts of
+   * the process may have exceeded their share.
+   *
+   * @return whether the operation is worth retrying
+   */
   public boolean makeRoomAfter(IOException failure) {
     return Shortage.of(failure) == Shortage.FILES && makeRoom(REST_AT_ONCE) > 0;
   }
@@ -95,18 +96,16 @@ public final class OpenFiles {
     open.add(file);
   }
 
-  /**
- * Closes files, preferring those that were not used recently, and returns how many it closed.
- */
+  /** Closes files, preferring those that were not used recently, and returns how many it closed. */
   private int makeRoom(int wanted) {
     int resting = rest(wanted, 2 * count(), false);
     return resting == 0 ? rest(wanted, count(), true) : resting;
   }
 
   /**
- * @param wanted the maximum number of files to close
- * @param looks the maximum number of files to examine
- */
+   * @param wanted the maximum number of files to close
+   * @param looks the maximum number of files to examine
+   */
   private int rest(int wanted, int looks, boolean evenFresh) {
     int resting = 0;
     for (int i = 0; i < looks && resting < wanted; i++) {

@@ -13,25 +13,31 @@ import java.nio.channels.WritableByteChannel;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A file channel that holds a file descriptor only while it is in use. {@link OpenFiles} releases the descriptor of an idle channel, and the next call reopens the file transparently. This class is thread-safe. It supports only absolute positions.
- * <p>The descriptor is never released during a call: each call increments and decrements a reference count, which costs two atomic operations if the file is open.
- * <p>The kernel reports a pending write-back error to whoever opens and flushes the file next, unless it has evicted the inode by then. Data that must be known to be durable therefore has to be flushed before the descriptor is released.
+ * A file channel that holds a file descriptor only while it is in use. {@link OpenFiles} releases
+ * the descriptor of an idle channel, and the next call reopens the file transparently. This class
+ * is thread-safe. It supports only absolute positions.
+ *
+ * <p>The descriptor is never released during a call: each call increments and decrements a
+ * reference count, which costs two atomic operations if the file is open.
+ *
+ * <p>The kernel reports a pending write-back error to whoever opens and flushes the file next,
+ * unless it has evicted the inode by then. Data that must be known to be durable therefore has to
+ * be flushed before the descriptor is released.
  */
 public final class RestingFile extends FileChannel {
 
-  /**
- * Opens the file at its current path.
- */
+  /** Opens the file at its current path. */
   @FunctionalInterface
   public interface Source {
     /**
- * @throws IOException if the file cannot be opened, or if a different file is now at its path
- */
+     * @throws IOException if the file cannot be opened, or if a different file is now at its path
+     */
     FileChannel open() throws IOException;
 
     /**
- * Called without a lock after the descriptor was released, so that related resources can be released too.
- */
+     * Called without a lock after the descriptor was released, so that related resources can be
+     * released too.
+     */
     default void onRest() {}
   }
 
@@ -50,19 +56,20 @@ public final class RestingFile extends FileChannel {
   private final OpenFiles owner;
   private final Source source;
 
-  /**
- * Null while the descriptor is released. Written under the lock of this object.
- */
+  /** Null while the descriptor is released. Written under the lock of this object. */
   private volatile @Nullable FileChannel channel;
 
   /**
- * The number of calls in progress, or {@link #RESTS} while the descriptor is released. It changes to and from that value only under the lock of this object.
- */
+   * The number of calls in progress, or {@link #RESTS} while the descriptor is released. It changes
+   * to and from that value only under the lock of this object.
+   */
   private volatile int users = RESTS;
 
   /**
- * Whether the file was used again since it was opened or last considered for eviction. This prevents files that are used once from evicting frequently used ones. A data race on this field only affects performance.
- */
+   * Whether the file was used again since it was opened or last considered for eviction. This
+   * prevents files that are used once from evicting frequently used ones. A data race on this field
+   * only affects performance.
+   */
   private boolean isFresh;
 
   RestingFile(OpenFiles owner, Source source) {
@@ -73,8 +80,9 @@ public final class RestingFile extends FileChannel {
   // ---- opening and releasing the descriptor
 
   /**
- * Registers a call, and reopens the file if necessary. The caller must call {@link #leave()} afterwards.
- */
+   * Registers a call, and reopens the file if necessary. The caller must call {@link #leave()}
+   * afterwards.
+   */
   private FileChannel enter() throws IOException {
     int before = users;
     while (before != RESTS) {
@@ -98,9 +106,7 @@ public final class RestingFile extends FileChannel {
     USERS.getAndAdd(this, -1);
   }
 
-  /**
- * Opens the file unless another thread already has, and registers a call.
- */
+  /** Opens the file unless another thread already has, and registers a call. */
   synchronized FileChannel openAndEnter() throws IOException {
     if (!isOpen()) {
       throw new ClosedChannelException();
@@ -120,10 +126,11 @@ public final class RestingFile extends FileChannel {
   }
 
   /**
- * Releases the descriptor unless a call is in progress.
- * @param evenFresh whether to release it even if the file was used since the last attempt
- * @return false if the file stays open
- */
+   * Releases the descriptor unless a call is in progress.
+   *
+   * @param evenFresh whether to release it even if the file was used since the last attempt
+   * @return false if the file stays open
+   */
   boolean rest(boolean evenFresh) throws IOException {
     FileChannel open;
     synchronized (this) {
@@ -144,9 +151,7 @@ public final class RestingFile extends FileChannel {
     return true;
   }
 
-  /**
- * Closes the file permanently. Reads in progress and later reads fail.
- */
+  /** Closes the file permanently. Reads in progress and later reads fail. */
   @Override
   protected void implCloseChannel() throws IOException {
     synchronized (this) {
@@ -158,16 +163,12 @@ public final class RestingFile extends FileChannel {
     }
   }
 
-  /**
- * Runs an operation that must not race with reopening the file, such as renaming it.
- */
+  /** Runs an operation that must not race with reopening the file, such as renaming it. */
   public synchronized void undisturbed(Change change) throws IOException {
     change.run();
   }
 
-  /**
- * An operation on the path of a file.
- */
+  /** An operation on the path of a file. */
   @FunctionalInterface
   public interface Change {
     void run() throws IOException;
@@ -236,9 +237,7 @@ public final class RestingFile extends FileChannel {
     }
   }
 
-  /**
- * Maps a region of the file. The mapping remains valid after the descriptor is released.
- */
+  /** Maps a region of the file. The mapping remains valid after the descriptor is released. */
   @Override
   public MappedByteBuffer map(MapMode mode, long position, long sizeBytes) throws IOException {
     FileChannel open = enter();
@@ -249,9 +248,7 @@ public final class RestingFile extends FileChannel {
     }
   }
 
-  /**
- * Maps a region of the file. The mapping remains valid after the descriptor is released.
- */
+  /** Maps a region of the file. The mapping remains valid after the descriptor is released. */
   @Override
   public java.lang.foreign.MemorySegment map(
       MapMode mode, long position, long sizeBytes, java.lang.foreign.Arena arena)
@@ -267,7 +264,8 @@ public final class RestingFile extends FileChannel {
   // ---- unsupported operations: the channel has no position
 
   private static UnsupportedOperationException withoutPosition() {
-    return new UnsupportedOperationException("A reopenable file channel does not support positions or locks");
+    return new UnsupportedOperationException(
+        "A reopenable file channel does not support positions or locks");
   }
 
   @Override

@@ -15,7 +15,8 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * Builds the Akka configuration of a node from the configuration files and from values that are only known at run time.
+ * Builds the Akka configuration of a node from the configuration files and from values that are
+ * only known at run time.
  */
 final class AkkaSettings {
 

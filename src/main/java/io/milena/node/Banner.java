@@ -6,7 +6,9 @@ import io.milena.node.settings.SecuredDefaults;
 import java.util.stream.Collectors;
 
 /**
- * The banner that a node prints when it is ready: its addresses, its data directory and commands to try. {@code bin/milena start --daemon} locates it in the node's log by its first line and its last two lines.
+ * The banner that a node prints when it is ready: its addresses, its data directory and commands to
+ * try. {@code bin/milena start --daemon} locates it in the node's log by its first line and its
+ * last two lines.
  */
 public final class Banner {
 
@@ -15,10 +17,11 @@ public final class Banner {
   private Banner() {}
 
   /**
- * Returns the text of the banner.
- * @param startMs the startup time
- * @param log the file that receives the node's output; empty if it goes to the terminal
- */
+   * Returns the text of the banner.
+   *
+   * @param startMs the startup time
+   * @param log the file that receives the node's output; empty if it goes to the terminal
+   */
   static String of(Node node, long startMs, String log) {
     String listener = node.kafkaAddresses().getFirst().toString();
     String bootstrap = listener.replaceFirst("^(0\\.0\\.0\\.0|\\[::]|localhost):", "127.0.0.1:");
@@ -61,9 +64,11 @@ public final class Banner {
   }
 
   /**
- * Returns the client settings for a secured node. They contain placeholders for the user name and password, because credentials must not appear in a log.
- * @param directory the directory of the certificates
- */
+   * Returns the client settings for a secured node. They contain placeholders for the user name and
+   * password, because credentials must not appear in a log.
+   *
+   * @param directory the directory of the certificates
+   */
   private static String ofClients(String bootstrap, String directory) {
     return """
     Clients authenticate over TLS: 'bin/milena users create NAME' adds a user, 'acls add' grants access.
@@ -83,8 +88,9 @@ public final class Banner {
   }
 
   /**
- * Returns the messages that various versions of Apache Kafka log when a broker has started. Tools that start a broker in a container, such as Testcontainers, wait for one of them.
- */
+   * Returns the messages that various versions of Apache Kafka log when a broker has started. Tools
+   * that start a broker in a container, such as Testcontainers, wait for one of them.
+   */
   static String inKafkasWords(int nodeId) {
     return "[KafkaServer id=%1$d] started (kafka.server.KafkaServer); [KafkaRaftServer nodeId=%1$d] Kafka Server started; Transitioning from RECOVERY to RUNNING\n"
         .formatted(nodeId);

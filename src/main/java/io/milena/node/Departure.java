@@ -16,31 +16,40 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Performs a controlled shutdown: hands this node's leaderships over to other nodes, and leaves the cluster. This happens before the listeners close, because the other nodes would treat that as a crash, and because this node can still redirect clients in the meantime.
- * <p>These steps only benefit the nodes that keep running. If all other nodes are down or stopping, nothing is handed over. If that becomes true during the shutdown, it stops waiting.
+ * Performs a controlled shutdown: hands this node's leaderships over to other nodes, and leaves the
+ * cluster. This happens before the listeners close, because the other nodes would treat that as a
+ * crash, and because this node can still redirect clients in the meantime.
+ *
+ * <p>These steps only benefit the nodes that keep running. If all other nodes are down or stopping,
+ * nothing is handed over. If that becomes true during the shutdown, it stops waiting.
  */
 final class Departure {
 
   private static final Logger LOG = LoggerFactory.getLogger(Departure.class);
 
   /**
- * The timeout for all steps together. The other nodes recover from anything unfinished as they would from a crash.
- */
+   * The timeout for all steps together. The other nodes recover from anything unfinished as they
+   * would from a crash.
+   */
   private static final Duration TIMEOUT = Duration.ofSeconds(8);
 
   /**
- * How long other replicas get to join the ISR. That is only enough for a replica with little lag.
- */
+   * How long other replicas get to join the ISR. That is only enough for a replica with little lag.
+   */
   private static final Duration STAND_INS_TIMEOUT = Duration.ofSeconds(4);
 
   /**
- * The pause after partition leadership has moved. The remaining steps also load the other nodes, which on a busy machine would delay clients that are switching to their new leaders. With this pause, the longest wait for an acknowledgement while the metadata leader stops fell from 0.27 to 0.17 s (medians).
- */
+   * The pause after partition leadership has moved. The remaining steps also load the other nodes,
+   * which on a busy machine would delay clients that are switching to their new leaders. With this
+   * pause, the longest wait for an acknowledgement while the metadata leader stops fell from 0.27
+   * to 0.17 s (medians).
+   */
   private static final Duration TURNING = Duration.ofMillis(500);
 
   /**
- * If there has been no contact with a metadata leader for this long, the shutdown does not wait for one.
- */
+   * If there has been no contact with a metadata leader for this long, the shutdown does not wait
+   * for one.
+   */
   private static final Duration NO_LEADER_TIMEOUT = Duration.ofSeconds(2);
 
   private final Node.Parts life;
@@ -52,9 +61,7 @@ final class Departure {
     this.nobodyStays = life.others().whenNoneStays().toCompletableFuture();
   }
 
-  /**
- * Performs the shutdown steps, unless no other node remains.
- */
+  /** Performs the shutdown steps, unless no other node remains. */
   static void leave(Node.Parts life) {
     new Departure(life).leave();
   }
@@ -62,7 +69,8 @@ final class Departure {
   private void leave() {
     MetadataMember metadata = life.metadata();
     if (!nobodyStays.isDone() && metadata.isCutOffFor(NO_LEADER_TIMEOUT)) {
-      LOG.warn("The metadata quorum has no leader, so this node stops without a controlled shutdown");
+      LOG.warn(
+          "The metadata quorum has no leader, so this node stops without a controlled shutdown");
       return;
     }
     step("Waiting for other replicas to be in sync", STAND_INS_TIMEOUT, life.standIns()::whenReady);

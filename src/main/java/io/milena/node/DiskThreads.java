@@ -7,7 +7,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A bounded thread pool whose idle threads time out, and which queues excess tasks. If the process cannot create another thread, the existing threads do the work, and if there are none, the caller does. Otherwise a log that is never closed would block the node's shutdown forever.
+ * A bounded thread pool whose idle threads time out, and which queues excess tasks. If the process
+ * cannot create another thread, the existing threads do the work, and if there are none, the caller
+ * does. Otherwise a log that is never closed would block the node's shutdown forever.
  */
 final class DiskThreads extends ElasticExecutor {
 
@@ -25,11 +27,11 @@ final class DiskThreads extends ElasticExecutor {
   public void execute(Runnable task) {
     try {
       super.execute(task);
-    } catch (
-        OutOfMemoryError withoutThread) { // A thread limit; a full heap ends the process.
+    } catch (OutOfMemoryError withoutThread) { // A thread limit; a full heap ends the process.
       if (!isShort.getAndSet(true)) {
         LOG.warn(
-            "Cannot create more threads, so disk operations will be slower: raise the limit" + " of threads (ulimit -u, TasksMax, pids.max) and restart the node");
+            "Cannot create more threads, so disk operations will be slower: raise the limit"
+                + " of threads (ulimit -u, TasksMax, pids.max) and restart the node");
       }
       if (getPoolSize() == 0 || !getQueue().offer(task)) {
         task.run();

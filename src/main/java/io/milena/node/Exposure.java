@@ -7,16 +7,12 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/**
- * Detects a node that other machines can reach without authentication or authorization.
- */
+/** Detects a node that other machines can reach without authentication or authorization. */
 final class Exposure {
 
   private Exposure() {}
 
-  /**
- * Returns a warning for the operator if the node is exposed.
- */
+  /** Returns a warning for the operator if the node is exposed. */
   static Optional<String> warning(NodeConfig config) {
     if (!config.kafka("authorizer.class.name", "").isBlank()) {
       return Optional.empty();

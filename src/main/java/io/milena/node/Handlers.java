@@ -60,9 +60,7 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.apache.kafka.common.Uuid;
 
-/**
- * Creates the handlers of all APIs that a node serves on its Kafka listeners.
- */
+/** Creates the handlers of all APIs that a node serves on its Kafka listeners. */
 final class Handlers {
 
   /** Kafka's default of {@code fetch.max.bytes}. */
@@ -70,9 +68,7 @@ final class Handlers {
 
   private Handlers() {}
 
-  /**
- * Returns the inter-node APIs.
- */
+  /** Returns the inter-node APIs. */
   static List<PrivateApi> ofNodes(
       int nodeId,
       Services services,
@@ -93,9 +89,7 @@ final class Handlers {
     return apis;
   }
 
-  /**
- * Returns the handlers of the Kafka APIs.
- */
+  /** Returns the handlers of the Kafka APIs. */
   static List<ApiHandler> ofClients(
       NodeConfig config,
       NodeIdentity identity,

@@ -19,7 +19,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The optional HTTP listener of a node, and its advertised address. The socket is bound at startup, but the HTTP server is only loaded when the first client connects, because most nodes never get one.
+ * The optional HTTP listener of a node, and its advertised address. The socket is bound at startup,
+ * but the HTTP server is only loaded when the first client connects, because most nodes never get
+ * one.
  */
 final class HttpListener {
 
@@ -30,8 +32,9 @@ final class HttpListener {
   private volatile String address = "";
 
   /**
- * Creates the server. Null before the socket is bound, and after the server was created or the listener was stopped.
- */
+   * Creates the server. Null before the socket is bound, and after the server was created or the
+   * listener was stopped.
+   */
   private @Nullable Callable<HttpPort> opening;
 
   private Optional<HttpPort> port = Optional.empty();
@@ -41,10 +44,11 @@ final class HttpListener {
   }
 
   /**
- * Binds the socket.
- * @param kafkaHost the advertised host of the Kafka listeners
- * @throws StartupException if the address cannot be bound
- */
+   * Binds the socket.
+   *
+   * @param kafkaHost the advertised host of the Kafka listeners
+   * @throws StartupException if the address cannot be bound
+   */
   synchronized void bind(ActorSystem<?> system, HttpNode node, String kafkaHost) {
     ListeningSocket bound = listen(config.http());
     socket = bound;
@@ -65,14 +69,18 @@ final class HttpListener {
       return config.isHttpAutomatic() ? ListeningSocket.near(wanted) : ListeningSocket.at(wanted);
     } catch (IOException failure) {
       throw StartupException.inUse(
-          "cannot listen on HTTP port " + http + ": stop the process that uses it, or choose another with --http HOST:PORT",
+          "cannot listen on HTTP port "
+              + http
+              + ": stop the process that uses it, or choose another with --http HOST:PORT",
           failure);
     }
   }
 
   /**
- * Returns the address to advertise. A listener on all interfaces advertises the same host as the Kafka listener. The default loopback listener is not advertised if the node is reachable from other machines, because their clients could not use that address.
- */
+   * Returns the address to advertise. A listener on all interfaces advertises the same host as the
+   * Kafka listener. The default loopback listener is not advertised if the node is reachable from
+   * other machines, because their clients could not use that address.
+   */
   private Optional<String> reachedAt(ListeningSocket bound, String kafkaHost) {
     String host = config.http().isEveryInterface() ? kafkaHost : config.http().host();
     return config.isHttpAutomatic() && !Exposure.isOfThisMachine(kafkaHost)
@@ -90,9 +98,7 @@ final class HttpListener {
     }
   }
 
-  /**
- * Returns the HTTP server, and loads it if necessary. Returns empty if the node has none.
- */
+  /** Returns the HTTP server, and loads it if necessary. Returns empty if the node has none. */
   synchronized Optional<HttpPort> port() {
     if (opening != null) {
       try {
@@ -106,34 +112,31 @@ final class HttpListener {
   }
 
   private void fail(Throwable failure) {
-    LOG.error("Cannot start the HTTP server; the HTTP port stays closed until the node restarts", failure);
+    LOG.error(
+        "Cannot start the HTTP server; the HTTP port stays closed until the node restarts",
+        failure);
     stop();
   }
 
   /**
- * Returns the advertised {@code HOST:PORT}, or an empty string if there is none. May be called from any thread.
- */
+   * Returns the advertised {@code HOST:PORT}, or an empty string if there is none. May be called
+   * from any thread.
+   */
   String address() {
     return address;
   }
 
-  /**
- * Returns the bound address with its actual port, or empty if HTTP is disabled.
- */
+  /** Returns the bound address with its actual port, or empty if HTTP is disabled. */
   Optional<InetSocketAddress> bound() {
     return Optional.ofNullable(socket).map(ListeningSocket::address);
   }
 
-  /**
- * Returns {@code http} or {@code https}.
- */
+  /** Returns {@code http} or {@code https}. */
   String scheme() {
     return config.security().http() == null ? "http" : "https";
   }
 
-  /**
- * Closes the socket and all connections.
- */
+  /** Closes the socket and all connections. */
   synchronized void stop() {
     opening = null;
     address = "";

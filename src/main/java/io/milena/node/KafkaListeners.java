@@ -24,20 +24,23 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * The bound Kafka listeners of a node and their addresses. They serve requests once the server is started.
+ * The bound Kafka listeners of a node and their addresses. They serve requests once the server is
+ * started.
+ *
  * @param settings the listener settings, with the ports that were actually bound
  */
 record KafkaListeners(ListenerSettings settings, KafkaServer server) {
 
   /**
- * Binds the listeners, so that their ports are known.
- * @param values the node's effective static configuration, under Kafka's names
- * @param apis the handlers of the Kafka APIs
- * @param ofNodes the inter-node APIs
- * @param guard authorizes requests
- * @param credentials the credentials for authenticating clients
- * @throws StartupException if a listener cannot be bound
- */
+   * Binds the listeners, so that their ports are known.
+   *
+   * @param values the node's effective static configuration, under Kafka's names
+   * @param apis the handlers of the Kafka APIs
+   * @param ofNodes the inter-node APIs
+   * @param guard authorizes requests
+   * @param credentials the credentials for authenticating clients
+   * @throws StartupException if a listener cannot be bound
+   */
   static KafkaListeners bind(
       NodeConfig config,
       Map<String, String> values,
@@ -70,8 +73,9 @@ record KafkaListeners(ListenerSettings settings, KafkaServer server) {
   }
 
   /**
- * Returns the addresses of the listeners for use on this machine, starting with the client listener.
- */
+   * Returns the addresses of the listeners for use on this machine, starting with the client
+   * listener.
+   */
   static List<HostPort> onThisMachine(ListenerSettings settings) {
     return Stream.concat(Stream.of(settings.ofClients()), settings.all().stream())
         .distinct()
@@ -81,10 +85,11 @@ record KafkaListeners(ListenerSettings settings, KafkaServer server) {
   }
 
   /**
- * Returns the endpoints to register: first the inter-node endpoint, then those for clients.
- * @param settings the listener settings, with the ports that were actually bound
- * @param clusterHost the host at which other nodes reach this node's actor system
- */
+   * Returns the endpoints to register: first the inter-node endpoint, then those for clients.
+   *
+   * @param settings the listener settings, with the ports that were actually bound
+   * @param clusterHost the host at which other nodes reach this node's actor system
+   */
   static List<Endpoint> endpoints(ListenerSettings settings, String clusterHost) {
     KafkaListener betweenNodes = settings.betweenNodes();
     List<Endpoint> endpoints = new ArrayList<>();
@@ -104,8 +109,10 @@ record KafkaListeners(ListenerSettings settings, KafkaServer server) {
   }
 
   /**
- * Returns whether other nodes should bypass the advertised address. It may be a name that only clients can resolve, or a port that a container's host forwards, so nodes use the cluster host if the listener is bound to it.
- */
+   * Returns whether other nodes should bypass the advertised address. It may be a name that only
+   * clients can resolve, or a port that a container's host forwards, so nodes use the cluster host
+   * if the listener is bound to it.
+   */
   private static boolean isOnlyForClients(KafkaListener listener, String clusterHost) {
     return !listener.reached().host().equals(clusterHost)
         && (listener.bind().isEveryInterface() || listener.bind().host().equals(clusterHost));

@@ -7,15 +7,18 @@ import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import java.util.regex.Pattern;
 
 /**
- * Formats log lines. A message may contain untrusted input such as a topic name, so line breaks and other invisible characters are escaped, and a message can never start a new line. The name of the actor system is masked, because nodes authenticate each other with it.
+ * Formats log lines. A message may contain untrusted input such as a topic name, so line breaks and
+ * other invisible characters are escaped, and a message can never start a new line. The name of the
+ * actor system is masked, because nodes authenticate each other with it.
  */
 final class LogLayout extends PatternLayout {
 
   private static final Pattern INVISIBLE = Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}]");
 
   /**
- * Matches invisible characters in a stack trace, and line breaks that come from an exception message and do not start a frame or a cause.
- */
+   * Matches invisible characters in a stack trace, and line breaks that come from an exception
+   * message and do not start a frame or a cause.
+   */
   private static final Pattern BROKEN_TRACE =
       Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}&&[^\\t\\n]]|\\n(?!\\t|Caused by: |\\z)");
 

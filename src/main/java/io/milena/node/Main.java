@@ -12,16 +12,22 @@ import java.util.Optional;
 import org.slf4j.LoggerFactory;
 
 /**
- * The entry point of a node process, which {@code bin/milena start} runs. The exit code is 0 after a requested shutdown, 1 if the node cannot start or its disks have failed, 2 for invalid arguments or configuration, and 5 if a port or the data directory is in use.
- * <p>{@code bin/milena} passes the system property {@code milena.started} and, for a daemon, {@code milena.log}, which names the output file. When the node is ready, it prints a banner and writes {@code DIR/milena.ready} (see {@link OwnFiles}).
+ * The entry point of a node process, which {@code bin/milena start} runs. The exit code is 0 after
+ * a requested shutdown, 1 if the node cannot start or its disks have failed, 2 for invalid
+ * arguments or configuration, and 5 if a port or the data directory is in use.
+ *
+ * <p>{@code bin/milena} passes the system property {@code milena.started} and, for a daemon, {@code
+ * milena.log}, which names the output file. When the node is ready, it prints a banner and writes
+ * {@code DIR/milena.ready} (see {@link OwnFiles}).
  */
 public final class Main {
 
   private Main() {}
 
   /**
- * Starts a node with the given arguments and returns when it is ready. The process keeps running until it is stopped.
- */
+   * Starts a node with the given arguments and returns when it is ready. The process keeps running
+   * until it is stopped.
+   */
   public static void main(String[] arguments) {
     long startNanos = System.nanoTime();
     ProcessLocale.useEnglish();
@@ -85,8 +91,10 @@ public final class Main {
   }
 
   /**
- * Returns the time since {@code bin/milena} launched the JVM ({@code milena.started}, in milliseconds since the epoch), which excludes earlier steps such as building. Without that property, returns the time since {@code mainNanos}.
- */
+   * Returns the time since {@code bin/milena} launched the JVM ({@code milena.started}, in
+   * milliseconds since the epoch), which excludes earlier steps such as building. Without that
+   * property, returns the time since {@code mainNanos}.
+   */
   private static long millisSinceStart(long mainNanos) {
     String started = System.getProperty("milena.started", "");
     return started.matches("\\d{1,18}")

@@ -11,30 +11,28 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.function.Supplier;
 
-/**
- * Builds the settings of a node's member of the metadata quorum.
- */
+/** Builds the settings of a node's member of the metadata quorum. */
 final class MetadataSettings {
 
   private static final Duration SUBMIT_TIMEOUT = Duration.ofSeconds(30);
 
-  /**
- * The Raft tick. An election starts after 18 to 36 ticks without contact with a leader.
- */
+  /** The Raft tick. An election starts after 18 to 36 ticks without contact with a leader. */
   private static final Duration TICK_INTERVAL = Duration.ofMillis(50);
 
   /**
- * A node that has had no contact for this many silence timeouts has long been replaced. With a smaller value, all partition leaders would stop while an unresponsive metadata leader is replaced.
- */
+   * A node that has had no contact for this many silence timeouts has long been replaced. With a
+   * smaller value, all partition leaders would stop while an unresponsive metadata leader is
+   * replaced.
+   */
   private static final int CUT_OFF_SILENCES = 2;
 
   private MetadataSettings() {}
 
   /**
- * @param staticConfig the node's static configuration, under Kafka's names
- * @param signsOfLife tracks other traffic from other nodes as evidence that they are alive
- * @param loadBySet supplies the load of each replica set
- */
+   * @param staticConfig the node's static configuration, under Kafka's names
+   * @param signsOfLife tracks other traffic from other nodes as evidence that they are alive
+   * @param loadBySet supplies the load of each replica set
+   */
   static MetadataGroupSettings of(
       NodeConfig config,
       Belonging belonging,
@@ -59,8 +57,9 @@ final class MetadataSettings {
   }
 
   /**
- * Returns how long a node may be without contact with the metadata leader before it considers itself partitioned from the cluster.
- */
+   * Returns how long a node may be without contact with the metadata leader before it considers
+   * itself partitioned from the cluster.
+   */
   static Duration cutOffTime(NodeConfig config) {
     // Avoids multipliedBy, which initializes BigDecimal and costs a twentieth of the startup time.
     return Duration.ofNanos(config.cluster().silenceTimeout().toNanos() * CUT_OFF_SILENCES);

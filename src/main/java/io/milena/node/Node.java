@@ -39,7 +39,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A running node. It consists of an actor system that is a cluster member, a member of the metadata quorum, the partition replicas, the group coordinator and the Kafka listeners. {@link NodeStarter} assembles it.
+ * A running node. It consists of an actor system that is a cluster member, a member of the metadata
+ * quorum, the partition replicas, the group coordinator and the Kafka listeners. {@link
+ * NodeStarter} assembles it.
  */
 public final class Node {
 
@@ -51,16 +53,18 @@ public final class Node {
   private static final Duration RESTART_INTERVAL = Duration.ofSeconds(2);
 
   /**
- * The components of one incarnation of a node.
- * @param self the node ID and incarnation ID
- * @param nodeEpoch the epoch of its registration
- * @param apis the handlers of the Kafka APIs
- * @param listeners the Kafka listeners, with the ports that were actually bound
- * @param clusterAddress the address at which other nodes reach it, with the port that was actually bound
- * @param threads the thread pools, which must be shut down last
- * @param givenUp completes with the reason when the cluster has removed this incarnation
- * @param disksFailed completes with the reason when storage that the node depends on has failed
- */
+   * The components of one incarnation of a node.
+   *
+   * @param self the node ID and incarnation ID
+   * @param nodeEpoch the epoch of its registration
+   * @param apis the handlers of the Kafka APIs
+   * @param listeners the Kafka listeners, with the ports that were actually bound
+   * @param clusterAddress the address at which other nodes reach it, with the port that was
+   *     actually bound
+   * @param threads the thread pools, which must be shut down last
+   * @param givenUp completes with the reason when the cluster has removed this incarnation
+   * @param disksFailed completes with the reason when storage that the node depends on has failed
+   */
   record Parts(
       MemberIdentity self,
       long nodeEpoch,
@@ -87,17 +91,13 @@ public final class Node {
   private final NodeConfig config;
   private final DataDirectory data;
 
-  /**
- * Held while the node restarts or stops.
- */
+  /** Held while the node restarts or stops. */
   private final Object lives = new Object();
 
   private final CompletableFuture<String> failed = new CompletableFuture<>();
   private volatile Parts parts;
 
-  /**
- * Whether an incarnation is running; false during a restart. Guarded by {@link #lives}.
- */
+  /** Whether an incarnation is running; false during a restart. Guarded by {@link #lives}. */
   private boolean isAlive = true;
 
   private volatile boolean stopped;
@@ -111,9 +111,10 @@ public final class Node {
   }
 
   /**
- * Starts a node and returns when it is ready to serve requests.
- * @throws StartupException if it cannot start; the message names the problem and the remedy
- */
+   * Starts a node and returns when it is ready to serve requests.
+   *
+   * @throws StartupException if it cannot start; the message names the problem and the remedy
+   */
   public static Node start(NodeConfig config) {
     DataLocation.checkOwnership(config.dataDirectory(), config.kafka());
     SettingsCheck.check(config);
@@ -137,42 +138,42 @@ public final class Node {
   }
 
   /**
- * Reports that the node was unregistered, which is the only way for its ID to pass to another data directory.
- */
+   * Reports that the node was unregistered, which is the only way for its ID to pass to another
+   * data directory.
+   */
   private static StartupException unregistered(DataDirectory data, NodeIdTakenException taken) {
     return StartupException.wrongConfiguration(
         "the node of data directory "
             + data.root()
-            + " was unregistered, and its ID now belongs to another node: start with an empty --data" + " directory and --join; the cluster can no longer use the data in this one ("
+            + " was unregistered, and its ID now belongs to another node: start with an empty"
+            + " --data directory and --join; the cluster can no longer use the data in this one ("
             + taken.getMessage()
             + ")",
         taken);
   }
 
   /**
- * Returns the addresses of the Kafka listeners for use on this machine, starting with the client listener.
- */
+   * Returns the addresses of the Kafka listeners for use on this machine, starting with the client
+   * listener.
+   */
   public List<HostPort> kafkaAddresses() {
     return KafkaListeners.onThisMachine(parts.listeners());
   }
 
-  /**
- * Returns whether the node manages its own TLS and authentication ({@code milena.secure}).
- */
+  /** Returns whether the node manages its own TLS and authentication ({@code milena.secure}). */
   boolean isSecured() {
     return config.isSecured();
   }
 
   /**
- * Returns whether the client listener uses TLS or SASL, so that clients need more than its address.
- */
+   * Returns whether the client listener uses TLS or SASL, so that clients need more than its
+   * address.
+   */
   boolean isEncrypted() {
     return parts.listeners().ofClients().protocol() != SecurityProtocol.PLAINTEXT;
   }
 
-  /**
- * Returns the {@code HOST:PORT} of the HTTP listener, or empty if HTTP is disabled.
- */
+  /** Returns the {@code HOST:PORT} of the HTTP listener, or empty if HTTP is disabled. */
   public Optional<String> httpAddress() {
     return parts
         .http()
@@ -180,52 +181,46 @@ public final class Node {
         .map(address -> new HostPort(address.getHostString(), address.getPort()).toString());
   }
 
-  /**
- * Returns the base URL of the HTTP listener, or empty if HTTP is disabled.
- */
+  /** Returns the base URL of the HTTP listener, or empty if HTTP is disabled. */
   public Optional<String> httpUrl() {
     return httpAddress().map(at -> parts.http().scheme() + "://" + at);
   }
 
   /**
- * Returns the HTTP endpoints, each as {@code METHOD /path}. The list is empty if HTTP is disabled.
- */
+   * Returns the HTTP endpoints, each as {@code METHOD /path}. The list is empty if HTTP is
+   * disabled.
+   */
   public List<String> httpEndpoints() {
     return parts.http().port().map(HttpPort::served).orElse(List.of());
   }
 
-    public int nodeId() {
+  public int nodeId() {
     return parts.self().nodeId();
   }
 
-    public Path dataDirectory() {
+  public Path dataDirectory() {
     return data.root();
   }
 
-  /**
- * Returns the incarnation ID, which changes whenever the node restarts.
- */
+  /** Returns the incarnation ID, which changes whenever the node restarts. */
   Uuid incarnation() {
     return parts.self().incarnation();
   }
 
-  /**
- * Returns this node's member of the metadata quorum.
- */
+  /** Returns this node's member of the metadata quorum. */
   MetadataMember metadata() {
     return parts.metadata();
   }
 
-  /**
- * Returns the handlers of all Kafka APIs that the node serves.
- */
+  /** Returns the handlers of all Kafka APIs that the node serves. */
   List<ApiHandler> apis() {
     return parts.apis();
   }
 
   /**
- * Returns a stage that completes with a human-readable reason when the node can no longer work and should be stopped, because its metadata journal or all of its log directories have failed.
- */
+   * Returns a stage that completes with a human-readable reason when the node can no longer work
+   * and should be stopped, because its metadata journal or all of its log directories have failed.
+   */
   public CompletionStage<String> failed() {
     return failed.minimalCompletionStage();
   }
@@ -248,8 +243,9 @@ public final class Node {
   }
 
   /**
- * Restarts the node after the cluster has removed its current incarnation. The new incarnation uses the same directory and ports, and catches up before it serves requests.
- */
+   * Restarts the node after the cluster has removed its current incarnation. The new incarnation
+   * uses the same directory and ports, and catches up before it serves requests.
+   */
   private void startAnew(String reason) {
     synchronized (lives) {
       if (stopped) {
@@ -291,9 +287,7 @@ public final class Node {
     }
   }
 
-  /**
- * Stops an incarnation that the cluster has already removed, without a controlled shutdown.
- */
+  /** Stops an incarnation that the cluster has already removed, without a controlled shutdown. */
   private static void abandon(Parts life) {
     life.watch().close();
     life.replication().close();
@@ -309,8 +303,9 @@ public final class Node {
   }
 
   /**
- * Shuts the node down cleanly: hands its leaderships over to other nodes, leaves the cluster, completes requests in flight and closes all logs. Further calls have no effect.
- */
+   * Shuts the node down cleanly: hands its leaderships over to other nodes, leaves the cluster,
+   * completes requests in flight and closes all logs. Further calls have no effect.
+   */
   public void stop() {
     if (stopped) {
       return;
@@ -349,7 +344,8 @@ public final class Node {
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
     } catch (TimeoutException late) {
-      LOG.warn("{} took longer than {} s; continuing the shutdown", doing, STOP_TIMEOUT.toSeconds());
+      LOG.warn(
+          "{} took longer than {} s; continuing the shutdown", doing, STOP_TIMEOUT.toSeconds());
     } catch (ExecutionException failure) {
       LOG.warn("{} failed: {}", doing, String.valueOf(failure.getCause()));
     }

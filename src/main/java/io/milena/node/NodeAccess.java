@@ -29,25 +29,27 @@ import java.util.concurrent.Executor;
 import org.apache.kafka.common.Endpoint;
 
 /**
- * The authentication and authorization components of a node, which its Kafka listeners and its HTTP listener share.
+ * The authentication and authorization components of a node, which its Kafka listeners and its HTTP
+ * listener share.
+ *
  * @param credentials the credentials for authenticating users
  * @param tokens the settings of delegation tokens, which include join tokens
  */
 record NodeAccess(Guard guard, Credentials credentials, TokenHandlers.Settings tokens) {
-  /**
- * How often certificate files are checked for changes.
- */
+  /** How often certificate files are checked for changes. */
   private static final Duration CERTIFICATE_INTERVAL = Duration.ofSeconds(10);
 
   /**
- * How often a secured node checks whether its own certificates need renewal, which is due months before they expire.
- */
+   * How often a secured node checks whether its own certificates need renewal, which is due months
+   * before they expire.
+   */
   private static final Duration RENEWAL_INTERVAL = Duration.ofDays(1);
 
   /**
- * Creates the components, which then follow the users, ACLs and quotas in the metadata.
- * @param values the node's effective static configuration
- */
+   * Creates the components, which then follow the users, ACLs and quotas in the metadata.
+   *
+   * @param values the node's effective static configuration
+   */
   static NodeAccess of(
       NodeConfig config,
       Map<String, String> values,
@@ -90,8 +92,9 @@ record NodeAccess(Guard guard, Credentials credentials, TokenHandlers.Settings t
   }
 
   /**
- * Returns the APIs that a joining node calls. They give it the cluster secret, unless the secret is set in the configuration.
- */
+   * Returns the APIs that a joining node calls. They give it the cluster secret, unless the secret
+   * is set in the configuration.
+   */
   List<PrivateApi> apisOfNewcomers(
       NodeConfig config, MetadataService metadata, Clock clock, Executor io) {
     String secret = config.cluster().secret().isPresent() ? "" : guard.secret().text();
@@ -111,8 +114,9 @@ record NodeAccess(Guard guard, Credentials credentials, TokenHandlers.Settings t
   }
 
   /**
- * Schedules the reloading of changed certificate files, and the renewal of certificates that a secured node has issued.
- */
+   * Schedules the reloading of changed certificate files, and the renewal of certificates that a
+   * secured node has issued.
+   */
   static void watchCertificates(NodeConfig config, ActorSystem<Void> system, Executor io) {
     if (config.security().hasCertificates()) {
       repeat(system, CERTIFICATE_INTERVAL, () -> io.execute(config.security()::renew));

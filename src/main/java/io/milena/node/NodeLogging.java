@@ -16,13 +16,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Configures logging for a node process: one line per event on standard output, and little output in normal operation. The configuration is in code because searching every jar for a configuration file and parsing it costs a tenth of the startup time. {@code -Dlogback.configurationFile=FILE} replaces it, and {@code -Dmilena.debug=true} ({@code start --debug}) enables debug logging.
+ * Configures logging for a node process: one line per event on standard output, and little output
+ * in normal operation. The configuration is in code because searching every jar for a configuration
+ * file and parsing it costs a tenth of the startup time. {@code -Dlogback.configurationFile=FILE}
+ * replaces it, and {@code -Dmilena.debug=true} ({@code start --debug}) enables debug logging.
  */
 public final class NodeLogging extends LogbackServiceProvider {
 
-  /**
- * Installs this logging provider. Must be called before the first logger is created.
- */
+  /** Installs this logging provider. Must be called before the first logger is created. */
   static void use() {
     if (System.getProperty("logback.configurationFile") == null) {
       System.setProperty("slf4j.provider", NodeLogging.class.getName());
@@ -86,8 +87,9 @@ public final class NodeLogging extends LogbackServiceProvider {
   }
 
   /**
- * Suppresses Akka HTTP's warning about a response that starts before the request has ended, which is intended for streams of records.
- */
+   * Suppresses Akka HTTP's warning about a response that starts before the request has ended, which
+   * is intended for streams of records.
+   */
   private static final class EarlyAnswers extends Filter<ILoggingEvent> {
     @Override
     public FilterReply decide(ILoggingEvent event) {
@@ -98,9 +100,7 @@ public final class NodeLogging extends LogbackServiceProvider {
     }
   }
 
-  /**
- * Returns the effective level of every logger by name. The root logger is named {@code root}.
- */
+  /** Returns the effective level of every logger by name. The root logger is named {@code root}. */
   static Map<String, String> levels() {
     Map<String, String> levels = new TreeMap<>();
     if (LoggerFactory.getILoggerFactory() instanceof LoggerContext context) {

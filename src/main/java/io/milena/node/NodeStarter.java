@@ -95,7 +95,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Starts the components of a node in dependency order: actor system and cluster membership, metadata quorum, replicas, coordinators, listeners (bound, so that their ports are known), registration, and recovery of all logs. Only then do the listeners begin to serve requests.
+ * Starts the components of a node in dependency order: actor system and cluster membership,
+ * metadata quorum, replicas, coordinators, listeners (bound, so that their ports are known),
+ * registration, and recovery of all logs. Only then do the listeners begin to serve requests.
  */
 final class NodeStarter {
 
@@ -113,9 +115,7 @@ final class NodeStarter {
   private final MemberIdentity self;
   private final NodeIdentity identity;
 
-  /**
- * The effective configuration of this node without dynamic overrides.
- */
+  /** The effective configuration of this node without dynamic overrides. */
   private final Map<String, String> fixedValues;
 
   private final NodeThreads threads;
@@ -124,9 +124,7 @@ final class NodeStarter {
   private final SignsOfLife signsOfLife = new SignsOfLife();
   private final AtomicBoolean ready = new AtomicBoolean();
 
-  /**
- * Completes with a human-readable reason when this node can no longer use its storage.
- */
+  /** Completes with a human-readable reason when this node can no longer use its storage. */
   private final CompletableFuture<String> disksFailed = new CompletableFuture<>();
 
   private NodeStarter(NodeConfig config, DataDirectory data, Belonging belonging) {
@@ -146,9 +144,10 @@ final class NodeStarter {
   }
 
   /**
- * Starts a node whose settings have been validated, and returns when it is ready.
- * @throws StartupException if it cannot start
- */
+   * Starts a node whose settings have been validated, and returns when it is ready.
+   *
+   * @throws StartupException if it cannot start
+   */
   static Node.Parts start(NodeConfig config, DataDirectory data) {
     Belonging belonging = Belonging.of(config, data);
     Securing.prepare(config, belonging.clusterId().toString(), !belonging.hasOthers());
@@ -203,14 +202,19 @@ final class NodeStarter {
           Behaviors.empty(), belonging.secret().systemName(), AkkaSettings.of(config, data, self));
     } catch (RemoteTransportException failure) {
       throw StartupException.inUse(
-          "cannot listen on cluster port " + config.cluster().address() + " (" + failure.getMessage() + "): stop the process that uses it, or choose another with milena.cluster.port",
+          "cannot listen on cluster port "
+              + config.cluster().address()
+              + " ("
+              + failure.getMessage()
+              + "): stop the process that uses it, or choose another with milena.cluster.port",
           failure);
     }
   }
 
   /**
- * Fails if this node is already running elsewhere. Registering a copy would make the cluster drop the running node.
- */
+   * Fails if this node is already running elsewhere. Registering a copy would make the cluster drop
+   * the running node.
+   */
   private void refuseCopy(ClusterAddress address, ActorSystem<Void> system) {
     if (SameNode.runsAt(address, nodeId, system)) {
       throw StartupException.inUse(
@@ -220,8 +224,9 @@ final class NodeStarter {
   }
 
   /**
- * Derives a cluster ID to suggest for a copy. It is deterministic, so that all nodes suggest the same one.
- */
+   * Derives a cluster ID to suggest for a copy. It is deterministic, so that all nodes suggest the
+   * same one.
+   */
   private Uuid suggestedCopy() {
     Uuid id = belonging.clusterId();
     return new Uuid(id.getMostSignificantBits(), id.getLeastSignificantBits() + 1);
@@ -438,8 +443,8 @@ final class NodeStarter {
   }
 
   /**
- * Returns a future that completes with the reason when the cluster has removed this incarnation.
- */
+   * Returns a future that completes with the reason when the cluster has removed this incarnation.
+   */
   private CompletableFuture<String> watchSelf(ActorSystem<Void> system, Services services) {
     CompletableFuture<String> givenUp = SelfWatch.start(system, self, services.metadata());
     LostContact.watch(
@@ -513,7 +518,8 @@ final class NodeStarter {
             .allFailed()
             .thenAccept(_ ->
                 disksFailed.complete(
-                    "all of its log directories have failed: repair the disks, then restart the node"));
+                    "all of its log directories have failed: repair the disks, then restart the"
+                        + " node"));
   }
 
   private MetadataMember metadata(ActorSystem<Void> system) {

@@ -7,21 +7,23 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * The thread pools for the disk operations of one incarnation of a node. Threads start on demand, and excess tasks are queued. The queues hold at most a few tasks per partition, because a partition never has two pending tasks of the same kind.
- * @param io runs background work: checkpoints, flushes and file deletion. A stalled disk may delay this work for the other disks too
+ * The thread pools for the disk operations of one incarnation of a node. Threads start on demand,
+ * and excess tasks are queued. The queues hold at most a few tasks per partition, because a
+ * partition never has two pending tasks of the same kind.
+ *
+ * @param io runs background work: checkpoints, flushes and file deletion. A stalled disk may delay
+ *     this work for the other disks too
  * @param openers opens and recovers logs
  * @param flushers flushes logs in fsync mode
  */
 record NodeThreads(ExecutorService io, ElasticExecutor openers, ExecutorService flushers) {
 
-  /**
- * The number of threads in each of the I/O and flush pools.
- */
+  /** The number of threads in each of the I/O and flush pools. */
   private static final int DISK_THREADS = 16;
 
   /**
- * @param openers the number of logs to open concurrently
- */
+   * @param openers the number of logs to open concurrently
+   */
   static NodeThreads of(int openers) {
     ElasticExecutor opening =
         new ElasticExecutor(
@@ -41,8 +43,9 @@ record NodeThreads(ExecutorService io, ElasticExecutor openers, ExecutorService 
   }
 
   /**
- * Returns a factory of carrier threads, which run the replica actors that they notify of a flush. This saves a thread handoff in fsync mode.
- */
+   * Returns a factory of carrier threads, which run the replica actors that they notify of a flush.
+   * This saves a thread handoff in fsync mode.
+   */
   private static ThreadFactory carriers(String name) {
     AtomicInteger number = new AtomicInteger();
     return task -> {
@@ -52,25 +55,19 @@ record NodeThreads(ExecutorService io, ElasticExecutor openers, ExecutorService 
     };
   }
 
-  /**
- * Changes the number of logs that are opened concurrently.
- */
+  /** Changes the number of logs that are opened concurrently. */
   void resizeOpeners(int threads) {
     openers.resize(threads);
   }
 
-  /**
- * Shuts the pools down after their queued tasks. Does not block.
- */
+  /** Shuts the pools down after their queued tasks. Does not block. */
   void shutdown() {
     io.shutdown();
     flushers.shutdown();
     openers.shutdown();
   }
 
-  /**
- * Shuts the pools down and interrupts running tasks. Does not block.
- */
+  /** Shuts the pools down and interrupts running tasks. Does not block. */
   void shutdownNow() {
     io.shutdownNow();
     flushers.shutdownNow();

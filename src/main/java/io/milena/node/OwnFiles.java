@@ -8,7 +8,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * The files in the data directory through which scripts find a node's process. {@code bin/milena} writes {@code milena.pid} before it executes the JVM. The node writes {@code milena.ready}, with its PID and addresses as {@code key=value} lines, when it is ready. Both are deleted when the process exits.
+ * The files in the data directory through which scripts find a node's process. {@code bin/milena}
+ * writes {@code milena.pid} before it executes the JVM. The node writes {@code milena.ready}, with
+ * its PID and addresses as {@code key=value} lines, when it is ready. Both are deleted when the
+ * process exits.
  */
 final class OwnFiles {
 
@@ -17,9 +20,7 @@ final class OwnFiles {
 
   private final Path directory;
 
-  /**
- * Whether {@code bin/milena} created the data directory for this start.
- */
+  /** Whether {@code bin/milena} created the data directory for this start. */
   private final boolean isDirectoryNew;
 
   private OwnFiles(Path directory, boolean isDirectoryNew) {
@@ -27,9 +28,7 @@ final class OwnFiles {
     this.isDirectoryNew = isDirectoryNew;
   }
 
-  /**
- * Returns the files for the given command line, which need not be valid otherwise.
- */
+  /** Returns the files for the given command line, which need not be valid otherwise. */
   static OwnFiles of(String[] arguments) {
     String data = "data";
     for (int i = 0; i + 1 < arguments.length; i++) {
@@ -38,9 +37,7 @@ final class OwnFiles {
     return new OwnFiles(Path.of(data), Boolean.getBoolean("milena.data.new"));
   }
 
-  /**
- * Writes {@code milena.ready}.
- */
+  /** Writes {@code milena.ready}. */
   void writeReady(Node node) throws IOException {
     StringBuilder text = new StringBuilder();
     text.append("pid=").append(ProcessHandle.current().pid()).append('\n');
@@ -51,8 +48,9 @@ final class OwnFiles {
   }
 
   /**
- * Deletes the files when the process exits, and also the data directory if it was created for this start and is still empty.
- */
+   * Deletes the files when the process exits, and also the data directory if it was created for
+   * this start and is still empty.
+   */
   void remove() {
     try {
       if (isOwn(READY, "pid=")) {
@@ -76,8 +74,9 @@ final class OwnFiles {
   }
 
   /**
- * Returns whether the first line of a file names this process. A newer process may already have started in this directory.
- */
+   * Returns whether the first line of a file names this process. A newer process may already have
+   * started in this directory.
+   */
   private boolean isOwn(String name, String prefix) throws IOException {
     Path file = directory.resolve(name);
     if (!Files.isRegularFile(file)) {

@@ -19,27 +19,26 @@ import java.util.Map;
 import java.util.OptionalInt;
 
 /**
- * Checks at the beginning of startup that the node can bind all of its addresses, so that a user who starts a second node on a machine sees all conflicts at once. A port that is taken after this check causes an error when its listener starts.
+ * Checks at the beginning of startup that the node can bind all of its addresses, so that a user
+ * who starts a second node on a machine sees all conflicts at once. A port that is taken after this
+ * check causes an error when its listener starts.
  */
 final class PortCheck {
 
-  /**
- * The number of subsequent ports that are searched for a free one to suggest.
- */
+  /** The number of subsequent ports that are searched for a free one to suggest. */
   private static final int SUGGESTIONS_MAX = 200;
 
   /**
- * An address that cannot be bound.
- * @param line a message with the address, its purpose, the cause and the setting that controls it
- */
+   * An address that cannot be bound.
+   *
+   * @param line a message with the address, its purpose, the cause and the setting that controls it
+   */
   private record Refused(String line, boolean isInUse, BindException cause) {}
 
   private final NodeConfig config;
   private final List<Refused> refused = new ArrayList<>();
 
-  /**
- * The addresses checked so far, with the purpose of each.
- */
+  /** The addresses checked so far, with the purpose of each. */
   private final Map<HostPort, String> purposes = new LinkedHashMap<>();
 
   private PortCheck(NodeConfig config) {
@@ -47,9 +46,11 @@ final class PortCheck {
   }
 
   /**
- * Tries to bind every address.
- * @throws StartupException if any cannot be bound; the message lists them with their settings, and suggests free ports
- */
+   * Tries to bind every address.
+   *
+   * @throws StartupException if any cannot be bound; the message lists them with their settings,
+   *     and suggests free ports
+   */
   static void run(NodeConfig config) {
     new PortCheck(config).run();
   }
@@ -104,9 +105,7 @@ final class PortCheck {
     }
   }
 
-  /**
- * Fails if another listener of this node is configured with the same port.
- */
+  /** Fails if another listener of this node is configured with the same port. */
   private void refuseOwn(HostPort address) throws BindException {
     for (Map.Entry<HostPort, String> own : purposes.entrySet()) {
       HostPort other = own.getKey();
@@ -140,8 +139,9 @@ final class PortCheck {
   }
 
   /**
- * Returns command-line options with free ports, or an empty string if there are several listeners or no port is free.
- */
+   * Returns command-line options with free ports, or an empty string if there are several listeners
+   * or no port is free.
+   */
   private String suggestion() {
     if (config.listeners().all().size() != 1) {
       return "";
@@ -173,9 +173,7 @@ final class PortCheck {
     return address.host().isEmpty() ? "0.0.0.0" : address.host();
   }
 
-  /**
- * Returns the first free port, starting at the port of the address.
- */
+  /** Returns the first free port, starting at the port of the address. */
   private static OptionalInt firstFree(HostPort address, java.util.function.IntPredicate further) {
     int last = Math.min(65_535, address.port() + SUGGESTIONS_MAX);
     for (int port = address.port(); port <= last; port++) {

@@ -9,6 +9,7 @@ import scala.Option;
 
 /**
  * Provides TLS for Akka remoting between the nodes of a secured cluster.
+ *
  * @param tls see {@link TlsContext#ofNodes}
  */
 record RemotingTls(TlsContext tls) implements SSLEngineProvider {

@@ -19,9 +19,7 @@ import java.util.function.LongSupplier;
 import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The leader side and the follower side of a node's replica fetch protocol.
- */
+/** The leader side and the follower side of a node's replica fetch protocol. */
 final class Replication {
   private final int nodeId;
   private final Uuid clusterId;
@@ -35,8 +33,8 @@ final class Replication {
   private final AtomicReference<@Nullable FollowerLinks> following = new AtomicReference<>();
 
   /**
- * @param heard called with the node ID whenever a message from another node arrives
- */
+   * @param heard called with the node ID whenever a message from another node arrives
+   */
   Replication(
       int nodeId,
       Uuid clusterId,
@@ -71,25 +69,23 @@ final class Replication {
     }
   }
 
-  /**
- * Sets the rate limits for throttled replicas.
- */
+  /** Sets the rate limits for throttled replicas. */
   void limit(NodeSettings.Rates rates) {
     throttle.limit(rates.leading(), rates.following(), clock.monotonicNanos());
   }
 
-  /**
- * Returns the inter-node APIs that the leader side serves.
- */
+  /** Returns the inter-node APIs that the leader side serves. */
   List<PrivateApi> apis() {
     return leading.apis();
   }
 
   /**
- * Starts leading and following according to the metadata images. The replicas must already be subscribed to the images.
- * @param server the server whose event loops run the connections to leaders
- * @param nodeEpoch supplies the current epoch of this node's registration
- */
+   * Starts leading and following according to the metadata images. The replicas must already be
+   * subscribed to the images.
+   *
+   * @param server the server whose event loops run the connections to leaders
+   * @param nodeEpoch supplies the current epoch of this node's registration
+   */
   void start(KafkaServer server, LongSupplier nodeEpoch) {
     FollowerLinks links =
         new FollowerLinks(
@@ -109,9 +105,7 @@ final class Replication {
     metadata.subscribe(links);
   }
 
-  /**
- * Stops fetching from leaders. Must be called before the listeners are stopped.
- */
+  /** Stops fetching from leaders. Must be called before the listeners are stopped. */
   void close() {
     FollowerLinks links = following.getAndSet(null);
     if (links != null) {

@@ -14,6 +14,7 @@ import io.milena.wire.schema.SchemaRegistry;
 
 /**
  * The services behind a node's listeners, which have been created but not started.
+ *
  * @param nodes the client for inter-node requests
  */
 record Services(

@@ -21,18 +21,18 @@ import org.apache.kafka.common.config.ConfigException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Validates a node's configuration before any component starts.
- */
+/** Validates a node's configuration before any component starts. */
 final class SettingsCheck {
   private static final Logger LOG = LoggerFactory.getLogger(SettingsCheck.class);
 
   private SettingsCheck() {}
 
   /**
- * Checks for invalid settings, which the components would otherwise detect later, when there is more to undo.
- * @throws StartupException for the first invalid setting
- */
+   * Checks for invalid settings, which the components would otherwise detect later, when there is
+   * more to undo.
+   *
+   * @throws StartupException for the first invalid setting
+   */
   static void check(NodeConfig config) {
     long heapBytes = Runtime.getRuntime().maxMemory();
     if (ReplicaRoom.capacityOf(heapBytes) == 0) {
@@ -43,15 +43,16 @@ final class SettingsCheck {
     FileBudget files = FileBudget.ofProcess();
     if (files.isShort()) {
       LOG.warn(
-          "The file descriptor limit is only {}, which leaves few for connections and logs: raise" + " the limit of open files (ulimit -n, LimitNOFILE), preferably to 65536 or more",
+          "The file descriptor limit is only {}, which leaves few for connections and logs: raise"
+              + " the limit of open files (ulimit -n, LimitNOFILE), preferably to 65536 or more",
           files.limit());
     }
     try {
       ConfigDefinitions.WithoutEffect without = ConfigDefinitions.validateFile(config.kafka());
       without
           .ignored()
-          .forEach(
-              (reason, names) -> LOG.info("Ignoring {}, because {}", String.join(", ", names), reason));
+          .forEach((reason, names) ->
+              LOG.info("Ignoring {}, because {}", String.join(", ", names), reason));
       UnknownSettings.describe(config, without.unknown()).forEach(LOG::warn);
       PluginSettings.check(config);
     } catch (ConfigException wrong) {

@@ -34,6 +34,7 @@ import java.util.List;
 
 /**
  * The transaction components of a node.
+ *
  * @param gate verifies transactional writes to the partitions that this node leads
  * @param handlers the handlers of the transaction APIs
  * @param report the API that reports on producers to other nodes and to tools

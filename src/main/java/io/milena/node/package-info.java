@@ -1,6 +1,4 @@
-/**
- * Assembles a node from its components, and starts and stops them in the right order.
- */
+/** Assembles a node from its components, and starts and stops them in the right order. */
 @NullMarked
 package io.milena.node;
 

@@ -13,14 +13,13 @@ import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.pcollections.HashTreePSet;
 import org.pcollections.PSet;
 
-/**
- * Authorizes requests against the ACLs in the latest metadata image that this node has applied.
- */
+/** Authorizes requests against the ACLs in the latest metadata image that this node has applied. */
 public final class AclAuthorizer implements Authorizer, MetadataListener {
 
   /**
- * The values of {@code authorizer.class.name} that select this authorizer, which are the names of Kafka's built-in authorizers.
- */
+   * The values of {@code authorizer.class.name} that select this authorizer, which are the names of
+   * Kafka's built-in authorizers.
+   */
   public static final Set<String> CLASS_NAMES =
       Set.of(
           "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
@@ -34,9 +33,9 @@ public final class AclAuthorizer implements Authorizer, MetadataListener {
   private volatile AclRules rules;
 
   /**
- * @param superUsers the principals that are allowed every operation
- * @param isAllowedWithoutRule the value of {@code allow.everyone.if.no.acl.found}
- */
+   * @param superUsers the principals that are allowed every operation
+   * @param isAllowedWithoutRule the value of {@code allow.everyone.if.no.acl.found}
+   */
   public AclAuthorizer(Set<KafkaPrincipal> superUsers, boolean isAllowedWithoutRule, Clock clock) {
     this.superUsers = superUsers;
     this.isAllowedWithoutRule = isAllowedWithoutRule;
@@ -45,8 +44,8 @@ public final class AclAuthorizer implements Authorizer, MetadataListener {
   }
 
   /**
- * Applies ACL changes early, so that they are in effect by the time a client is notified of them.
- */
+   * Applies ACL changes early, so that they are in effect by the time a client is notified of them.
+   */
   @Override
   public void prepare(MetadataDelta delta, MetadataImage image) {
     onImage(delta, image);

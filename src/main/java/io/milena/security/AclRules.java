@@ -23,8 +23,12 @@ import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An immutable index of the cluster's ACLs. A decision examines only the ACLs for the resource that apply to the requesting principal or to the wildcard principal.
- * <p>The semantics are those of Kafka's StandardAuthorizer: a matching DENY takes precedence over a matching ALLOW. Allowing Read, Write, Delete or Alter implies Describe, and allowing AlterConfigs implies DescribeConfigs (KIP-11). A DENY has no such implications.
+ * An immutable index of the cluster's ACLs. A decision examines only the ACLs for the resource that
+ * apply to the requesting principal or to the wildcard principal.
+ *
+ * <p>The semantics are those of Kafka's StandardAuthorizer: a matching DENY takes precedence over a
+ * matching ALLOW. Allowing Read, Write, Delete or Alter implies Describe, and allowing AlterConfigs
+ * implies DescribeConfigs (KIP-11). A DENY has no such implications.
  */
 public final class AclRules {
 
@@ -32,8 +36,9 @@ public final class AclRules {
   private static final String ANY = "*";
 
   /**
- * A suffix that no resource name has, so only wildcard and prefixed ACLs match a name that ends with it.
- */
+   * A suffix that no resource name has, so only wildcard and prefixed ACLs match a name that ends
+   * with it.
+   */
   private static final String UNUSED = "\0";
 
   private static final Decision SUPER_USER = new Decision.SuperUser();
@@ -48,9 +53,10 @@ public final class AclRules {
   private final Map<ResourceType, Rules> ofAll = new EnumMap<>(ResourceType.class);
 
   /**
- * @param superUsers the principals that are allowed every operation ({@code super.users})
- * @param isAllowedWithoutRule whether everyone is allowed every operation on a resource that has no ACLs ({@code allow.everyone.if.no.acl.found})
- */
+   * @param superUsers the principals that are allowed every operation ({@code super.users})
+   * @param isAllowedWithoutRule whether everyone is allowed every operation on a resource that has
+   *     no ACLs ({@code allow.everyone.if.no.acl.found})
+   */
   public AclRules(
       Collection<Acl> acls, Set<KafkaPrincipal> superUsers, boolean isAllowedWithoutRule) {
     this.superUsers = Set.copyOf(superUsers);
@@ -69,9 +75,10 @@ public final class AclRules {
   }
 
   /**
- * Parses the semicolon-separated principals of {@code super.users}.
- * @throws IllegalArgumentException if an entry is not a valid principal
- */
+   * Parses the semicolon-separated principals of {@code super.users}.
+   *
+   * @throws IllegalArgumentException if an entry is not a valid principal
+   */
   public static Set<KafkaPrincipal> superUsers(@Nullable String setting) {
     return setting == null
         ? Set.of()
@@ -82,9 +89,7 @@ public final class AclRules {
             .collect(Collectors.toUnmodifiableSet());
   }
 
-  /**
- * Decides like {@link Authorizer#allows}, and returns the reason too.
- */
+  /** Decides like {@link Authorizer#allows}, and returns the reason too. */
   public Decision decide(
       KafkaPrincipal client,
       InetAddress host,
@@ -107,9 +112,7 @@ public final class AclRules {
         : DENIED_WITHOUT_RULE;
   }
 
-  /**
- * Implements {@link Authorizer#allowsAny}.
- */
+  /** Implements {@link Authorizer#allowsAny}. */
   public boolean allowsAny(
       KafkaPrincipal principal, InetAddress host, AclOperation operation, ResourceType type) {
     return decide(principal, host, operation, type, UNUSED).isAllowed()
@@ -118,8 +121,8 @@ public final class AclRules {
   }
 
   /**
- * Returns whether one of the ACLs allows access to a resource for which no other ACL denies it.
- */
+   * Returns whether one of the ACLs allows access to a resource for which no other ACL denies it.
+   */
   private boolean allowsExample(
       KafkaPrincipal ruled,
       KafkaPrincipal principal,
@@ -146,9 +149,7 @@ public final class AclRules {
     return rules == null ? null : rules.find(host, operation, name);
   }
 
-  /**
- * Returns the decision that takes precedence: DENY over ALLOW, and ALLOW over no match.
- */
+  /** Returns the decision that takes precedence: DENY over ALLOW, and ALLOW over no match. */
   private static Decision.@Nullable ByRule stronger(
       Decision.@Nullable ByRule one, Decision.@Nullable ByRule other) {
     return one == null || (other != null && !other.isAllowed()) ? other : one;
@@ -167,16 +168,12 @@ public final class AclRules {
 
   private record HostRule(Decision.ByRule decision, Predicate<InetAddress> hosts) {}
 
-  /**
- * The ACLs for one resource type, indexed by resource name.
- */
+  /** The ACLs for one resource type, indexed by resource name. */
   private static final class Rules {
     final Map<String, List<HostRule>> literal = new HashMap<>();
     final Map<String, List<HostRule>> prefixed = new HashMap<>();
 
-    /**
- * The distinct prefix lengths. There are few of them, even if there are many prefixes.
- */
+    /** The distinct prefix lengths. There are few of them, even if there are many prefixes. */
     private int[] lengths = {};
 
     void add(Decision.ByRule decision) {

@@ -7,13 +7,12 @@ import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 
 /**
- * Authorizes operations according to Kafka's ACL model (KIP-11, KIP-290). Implementations are thread-safe and decide from memory, because they are called for every topic of every request.
+ * Authorizes operations according to Kafka's ACL model (KIP-11, KIP-290). Implementations are
+ * thread-safe and decide from memory, because they are called for every topic of every request.
  */
 public interface Authorizer {
 
-  /**
- * Allows everything. Used on a node without an authorizer.
- */
+  /** Allows everything. Used on a node without an authorizer. */
   Authorizer NONE =
       new Authorizer() {
         @Override
@@ -34,11 +33,12 @@ public interface Authorizer {
       };
 
   /**
- * Returns whether an operation is allowed on a resource.
- * @param host the address of the client
- * @param type a specific resource type, not {@code ANY}
- * @param name the resource name; {@code kafka-cluster} for the cluster
- */
+   * Returns whether an operation is allowed on a resource.
+   *
+   * @param host the address of the client
+   * @param type a specific resource type, not {@code ANY}
+   * @param name the resource name; {@code kafka-cluster} for the cluster
+   */
   boolean allows(
       KafkaPrincipal principal,
       InetAddress host,
@@ -47,8 +47,9 @@ public interface Authorizer {
       String name);
 
   /**
- * Returns whether the operation is allowed on at least one possible resource of this type (KIP-679).
- */
+   * Returns whether the operation is allowed on at least one possible resource of this type
+   * (KIP-679).
+   */
   boolean allowsAny(
       KafkaPrincipal principal, InetAddress host, AclOperation operation, ResourceType type);
 
@@ -82,9 +83,7 @@ public interface Authorizer {
     return name;
   }
 
-  /**
- * Decides like {@link #allows}, and returns the reason too.
- */
+  /** Decides like {@link #allows}, and returns the reason too. */
   default Decision explain(
       KafkaPrincipal principal,
       InetAddress host,
@@ -95,8 +94,9 @@ public interface Authorizer {
   }
 
   /**
- * Logs that a client received an authorization error. It is not called when a resource is merely filtered from a listing.
- */
+   * Logs that a client received an authorization error. It is not called when a resource is merely
+   * filtered from a listing.
+   */
   default void refused(
       KafkaPrincipal principal,
       InetAddress host,

@@ -10,12 +10,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Provides Google's native cryptography library through its Java binding, Conscrypt. A TLS handshake costs a sixth of what it does with the JDK, and needs no JIT warm-up. The provider is not registered with the JDK, so only callers of this class use it.
+ * Provides Google's native cryptography library through its Java binding, Conscrypt. A TLS
+ * handshake costs a sixth of what it does with the JDK, and needs no JIT warm-up. The provider is
+ * not registered with the JDK, so only callers of this class use it.
  */
 public final class BoringSsl {
-  /**
- * The name of the provider in {@code ssl.provider}.
- */
+  /** The name of the provider in {@code ssl.provider}. */
   public static final String PROVIDER_NAME = "Conscrypt";
 
   private static final Logger LOG = LoggerFactory.getLogger(BoringSsl.class);
@@ -24,8 +24,9 @@ public final class BoringSsl {
   private BoringSsl() {}
 
   /**
- * Returns the provider, or empty if the library cannot be loaded, which is logged once. The first call loads the library.
- */
+   * Returns the provider, or empty if the library cannot be loaded, which is logged once. The first
+   * call loads the library.
+   */
   public static Optional<Provider> provider() {
     return PROVIDER;
   }
@@ -37,7 +38,9 @@ public final class BoringSsl {
       return Optional.of(provider);
     } catch (LinkageError unavailable) {
       LOG.warn(
-          "Cannot load BoringSSL, so the JDK's TLS is used, which takes more CPU: {}. If {} is" + " mounted noexec, specify another directory with" + " MILENA_OPTS=-Dorg.conscrypt.native.workdir=DIR",
+          "Cannot load BoringSSL, so the JDK's TLS is used, which takes more CPU: {}. If {} is"
+              + " mounted noexec, specify another directory with"
+              + " MILENA_OPTS=-Dorg.conscrypt.native.workdir=DIR",
           unavailable.getMessage(),
           System.getProperty("java.io.tmpdir"));
       return Optional.empty();
@@ -45,8 +48,9 @@ public final class BoringSsl {
   }
 
   /**
- * Provides one direct buffer per thread for copying to and from the heap. Otherwise each connection would retain its own 16 KiB.
- */
+   * Provides one direct buffer per thread for copying to and from the heap. Otherwise each
+   * connection would retain its own 16 KiB.
+   */
   private static final class BufferOfThread extends BufferAllocator {
     private final ThreadLocal<ByteBuffer> buffer =
         ThreadLocal.withInitial(

@@ -25,15 +25,15 @@ import java.util.List;
 import javax.security.auth.x500.X500Principal;
 
 /**
- * Issues X.509 certificates (RFC 5280) with keys on the elliptic curve P-256. The JDK can parse and verify certificates, but has no public API to create them.
+ * Issues X.509 certificates (RFC 5280) with keys on the elliptic curve P-256. The JDK can parse and
+ * verify certificates, but has no public API to create them.
+ *
  * @param certificate the CA certificate, which clients add to their trust store
  * @param key the signing key
  */
 public record CertificateAuthority(X509Certificate certificate, PrivateKey key) {
 
-  /**
- * Certificates are backdated by this much, to tolerate clock skew between machines.
- */
+  /** Certificates are backdated by this much, to tolerate clock skew between machines. */
   private static final Duration CLOCK_DIFFERENCE = Duration.ofDays(1);
 
   private static final int SERIAL_BITS = 127;
@@ -43,9 +43,7 @@ public record CertificateAuthority(X509Certificate certificate, PrivateKey key) 
       Der.value(Der.SEQUENCE, Der.identifier(1, 2, 840, 10045, 4, 3, 2));
   private static final byte[] TRUE = Der.value(Der.BOOLEAN, new byte[] {-1});
 
-  /**
- * The first byte of a bit string is the number of unused bits in its last byte.
- */
+  /** The first byte of a bit string is the number of unused bits in its last byte. */
   private static final byte[] MAY_SIGN_CERTIFICATES =
       Der.value(Der.BIT_STRING, new byte[] {1, 0b0000_0110});
 
@@ -66,9 +64,7 @@ public record CertificateAuthority(X509Certificate certificate, PrivateKey key) 
   private static final int AUTHORITY_KEY_ID = 35;
   private static final int EXTENDED_KEY_USAGE = 37;
 
-  /**
- * The first context-specific tag.
- */
+  /** The first context-specific tag. */
   private static final int TAG_0 = 0x80;
 
   private static final int DNS_NAME = TAG_0 + 2;
@@ -76,21 +72,21 @@ public record CertificateAuthority(X509Certificate certificate, PrivateKey key) 
   private static final int CONSTRUCTED = 0x20;
 
   /**
- * A private key with its certificate chain.
- * @param chain the certificate of the key, followed by the CA certificate
- */
+   * A private key with its certificate chain.
+   *
+   * @param chain the certificate of the key, followed by the CA certificate
+   */
   public record Identity(PrivateKey key, List<X509Certificate> chain) {}
 
-  /**
- * Creates a CA with a self-signed certificate.
- */
+  /** Creates a CA with a self-signed certificate. */
   public static CertificateAuthority create(String name, Instant now, Duration life) {
     return ofKeys(new X500Principal("CN=" + name), newKeys(), now, life);
   }
 
   /**
- * Returns the same CA with a new validity period. Both the old and the new CA certificate validate everything that it has issued or will issue.
- */
+   * Returns the same CA with a new validity period. Both the old and the new CA certificate
+   * validate everything that it has issued or will issue.
+   */
   public CertificateAuthority renewed(Instant now, Duration life) {
     return ofKeys(
         certificate.getSubjectX500Principal(),
@@ -113,10 +109,13 @@ public record CertificateAuthority(X509Certificate certificate, PrivateKey key) 
   }
 
   /**
- * Generates a key and issues a certificate for it that is valid for server and client authentication.
- * @param name the common name, which is only informational
- * @param hosts the host names and IP addresses for hostname verification (subject alternative names)
- */
+   * Generates a key and issues a certificate for it that is valid for server and client
+   * authentication.
+   *
+   * @param name the common name, which is only informational
+   * @param hosts the host names and IP addresses for hostname verification (subject alternative
+   *     names)
+   */
   public Identity issue(String name, Collection<String> hosts, Instant now, Duration life) {
     KeyPair keys = newKeys();
     byte[] names =
@@ -146,8 +145,9 @@ public record CertificateAuthority(X509Certificate certificate, PrivateKey key) 
   }
 
   /**
- * Prefers BoringSSL, because the JDK precomputes tables before it generates its first key, which takes a tenth of a node's startup time.
- */
+   * Prefers BoringSSL, because the JDK precomputes tables before it generates its first key, which
+   * takes a tenth of a node's startup time.
+   */
   private static Provider provider() {
     return BoringSsl.provider().orElseGet(() -> Security.getProvider("SunEC"));
   }
@@ -201,9 +201,10 @@ public record CertificateAuthority(X509Certificate certificate, PrivateKey key) 
   }
 
   /**
- * @param number the last arc of the object identifier, after 2.5.29
- * @param isCritical whether a verifier that does not recognize the extension must reject the certificate
- */
+   * @param number the last arc of the object identifier, after 2.5.29
+   * @param isCritical whether a verifier that does not recognize the extension must reject the
+   *     certificate
+   */
   private static byte[] extension(int number, boolean isCritical, byte[] value) {
     return Der.value(
         Der.SEQUENCE,
@@ -213,8 +214,8 @@ public record CertificateAuthority(X509Certificate certificate, PrivateKey key) 
   }
 
   /**
- * Returns the key identifier that verifiers use to find the issuer's key (RFC 7093, method 4).
- */
+   * Returns the key identifier that verifiers use to find the issuer's key (RFC 7093, method 4).
+   */
   private static byte[] id(PublicKey key) {
     try {
       byte[] hash = MessageDigest.getInstance("SHA-256").digest(key.getEncoded());

@@ -11,13 +11,13 @@ import javax.crypto.spec.SecretKeySpec;
 import org.apache.kafka.common.Uuid;
 
 /**
- * The shared secret with which the nodes of a cluster authenticate each other. A node presents a proof that is derived from the secret and the cluster ID, so a copy of a cluster that has a different ID cannot authenticate to the original.
+ * The shared secret with which the nodes of a cluster authenticate each other. A node presents a
+ * proof that is derived from the secret and the cluster ID, so a copy of a cluster that has a
+ * different ID cannot authenticate to the original.
  */
 public final class ClusterSecret {
 
-  /**
- * The length of {@link #proof} in bytes.
- */
+  /** The length of {@link #proof} in bytes. */
   public static final int PROOF_BYTES = 32;
 
   private static final String ALGORITHM = "HmacSHA256";
@@ -29,9 +29,10 @@ public final class ClusterSecret {
   private final String systemName;
 
   /**
- * Creates the secret of a cluster.
- * @param text the stored or configured secret
- */
+   * Creates the secret of a cluster.
+   *
+   * @param text the stored or configured secret
+   */
   public ClusterSecret(String text, Uuid clusterId) {
     this.text = text;
     this.clusterId = clusterId;
@@ -40,9 +41,7 @@ public final class ClusterSecret {
         "milena-" + encoded(ByteBuffer.wrap(derived("actor system", clusterId), 0, NAME_BYTES));
   }
 
-  /**
- * Generates the text of a new, cryptographically random secret.
- */
+  /** Generates the text of a new, cryptographically random secret. */
   public static String random() {
     byte[] bytes = new byte[PROOF_BYTES];
     new SecureRandom().nextBytes(bytes);
@@ -50,22 +49,19 @@ public final class ClusterSecret {
   }
 
   /**
- * Returns the secret as the constructor accepts it. It must only be sent to other nodes or written to the data directory.
- */
+   * Returns the secret as the constructor accepts it. It must only be sent to other nodes or
+   * written to the data directory.
+   */
   public String text() {
     return text;
   }
 
-  /**
- * Returns the proof that a node presents to authenticate to another node.
- */
+  /** Returns the proof that a node presents to authenticate to another node. */
   public ByteBuffer proof() {
     return ByteBuffer.wrap(proof).asReadOnlyBuffer();
   }
 
-  /**
- * Consumes the next {@value #PROOF_BYTES} bytes and returns whether they are the proof.
- */
+  /** Consumes the next {@value #PROOF_BYTES} bytes and returns whether they are the proof. */
   public boolean isProvedBy(ByteBuffer shown) {
     byte[] bytes = new byte[Math.min(PROOF_BYTES, shown.remaining())];
     shown.get(bytes);
@@ -73,15 +69,15 @@ public final class ClusterSecret {
   }
 
   /**
- * Returns the name of every node's actor system. Akka ignores messages from a sender that does not know the name of the target system. That excludes untrusted clients, and nodes of another cluster at an address that this cluster used before.
- */
+   * Returns the name of every node's actor system. Akka ignores messages from a sender that does
+   * not know the name of the target system. That excludes untrusted clients, and nodes of another
+   * cluster at an address that this cluster used before.
+   */
   public String systemName() {
     return systemName;
   }
 
-  /**
- * Derives a secret for the given purpose, which only the nodes of this cluster can compute.
- */
+  /** Derives a secret for the given purpose, which only the nodes of this cluster can compute. */
   public String derive(String purpose) {
     return encoded(ByteBuffer.wrap(derived(purpose, clusterId)));
   }

@@ -7,9 +7,7 @@ import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 
-/**
- * Encodes the ASN.1 values of a certificate as tag, length and value (X.690, DER).
- */
+/** Encodes the ASN.1 values of a certificate as tag, length and value (X.690, DER). */
 final class Der {
 
   static final int BOOLEAN = 0x01;
@@ -22,9 +20,7 @@ final class Der {
   private static final int UTC_TIME = 0x17;
   private static final int GENERALIZED_TIME = 0x18;
 
-  /**
- * From this instant on, UTCTime with its two-digit year is ambiguous (RFC 5280).
- */
+  /** From this instant on, UTCTime with its two-digit year is ambiguous (RFC 5280). */
   private static final Instant LONG_YEARS = Instant.parse("2050-01-01T00:00:00Z");
 
   private static final DateTimeFormatter SHORT_FORM =
@@ -34,9 +30,7 @@ final class Der {
 
   private Der() {}
 
-  /**
- * Encodes the concatenation of the parts as one value.
- */
+  /** Encodes the concatenation of the parts as one value. */
   static byte[] value(int tag, byte[]... parts) {
     ByteArrayOutputStream content = new ByteArrayOutputStream();
     for (byte[] part : parts) {
@@ -62,9 +56,10 @@ final class Der {
   }
 
   /**
- * Encodes an object identifier.
- * @param arcs its components, each less than 2^14
- */
+   * Encodes an object identifier.
+   *
+   * @param arcs its components, each less than 2^14
+   */
   static byte[] identifier(int... arcs) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     bytes.write(40 * arcs[0] + arcs[1]);

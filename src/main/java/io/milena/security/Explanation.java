@@ -17,15 +17,14 @@ import org.apache.kafka.common.security.auth.KafkaPrincipal;
 
 /**
  * A human-readable explanation of an authorization decision.
+ *
  * @param remedy the command that would allow the operation; empty if it is already allowed
  */
 public record Explanation(boolean isAllowed, String reason, Optional<String> remedy) {
 
   private static final String USER = KafkaPrincipal.USER_TYPE + ":";
 
-  /**
- * Explains the decision about a principal's operation on a resource.
- */
+  /** Explains the decision about a principal's operation on a resource. */
   public static Explanation of(
       Decision decision,
       KafkaPrincipal principal,
@@ -95,9 +94,7 @@ public record Explanation(boolean isAllowed, String reason, Optional<String> rem
             remedy);
   }
 
-  /**
- * Returns a human-readable description of an ACL.
- */
+  /** Returns a human-readable description of an ACL. */
   public static String inWords(Acl acl) {
     return "%s %s %s on %s%s%s"
         .formatted(
@@ -109,18 +106,14 @@ public record Explanation(boolean isAllowed, String reason, Optional<String> rem
             acl.name() + (acl.host().equals("*") ? "" : " from " + acl.host()));
   }
 
-  /**
- * Returns the name of an operation as Kafka's tools write it, such as DescribeConfigs.
- */
+  /** Returns the name of an operation as Kafka's tools write it, such as DescribeConfigs. */
   public static String title(AclOperation operation) {
     return Arrays.stream(operation.name().split("_", -1))
         .map(word -> word.charAt(0) + word.substring(1).toLowerCase(Locale.ROOT))
         .collect(Collectors.joining());
   }
 
-  /**
- * Parses an operation name in the form of Kafka's tools or of the protocol, ignoring case.
- */
+  /** Parses an operation name in the form of Kafka's tools or of the protocol, ignoring case. */
   public static Optional<AclOperation> operation(String text) {
     return Arrays.stream(AclOperation.values())
         .filter(each -> each != AclOperation.UNKNOWN && each != AclOperation.ANY)
@@ -157,9 +150,7 @@ public record Explanation(boolean isAllowed, String reason, Optional<String> rem
     return principal.startsWith(USER) ? principal.substring(USER.length()) : principal;
   }
 
-  /**
- * Appends an option, and quotes its value for the shell if necessary.
- */
+  /** Appends an option, and quotes its value for the shell if necessary. */
   private static void option(StringBuilder command, String name, String value) {
     boolean isPlain = value.matches("[\\w.,=:/@+-]+");
     command

@@ -14,9 +14,7 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/**
- * Encodes and decodes keys and certificates in PEM format (RFC 7468).
- */
+/** Encodes and decodes keys and certificates in PEM format (RFC 7468). */
 public final class Pem {
 
   private static final int LINE_CHARACTERS = 64;
@@ -30,9 +28,7 @@ public final class Pem {
     return block("PRIVATE KEY", key.getEncoded());
   }
 
-  /**
- * Returns the concatenated PEM blocks of the certificates.
- */
+  /** Returns the concatenated PEM blocks of the certificates. */
   public static String of(List<X509Certificate> certificates) {
     StringBuilder text = new StringBuilder();
     try {
@@ -46,9 +42,10 @@ public final class Pem {
   }
 
   /**
- * Returns the certificates in a text, in order. Other content is ignored.
- * @throws GeneralSecurityException if a certificate is malformed
- */
+   * Returns the certificates in a text, in order. Other content is ignored.
+   *
+   * @throws GeneralSecurityException if a certificate is malformed
+   */
   public static List<X509Certificate> certificates(String text) throws GeneralSecurityException {
     CertificateFactory factory = CertificateFactory.getInstance("X.509");
     List<X509Certificate> found = new ArrayList<>();
@@ -59,9 +56,10 @@ public final class Pem {
   }
 
   /**
- * Parses the private key of a {@link CertificateAuthority}.
- * @throws GeneralSecurityException if the key is missing or malformed
- */
+   * Parses the private key of a {@link CertificateAuthority}.
+   *
+   * @throws GeneralSecurityException if the key is missing or malformed
+   */
   public static PrivateKey key(String text) throws GeneralSecurityException {
     List<byte[]> found = blocks("PRIVATE KEY", text);
     if (found.isEmpty()) {

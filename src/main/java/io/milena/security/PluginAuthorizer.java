@@ -285,8 +285,9 @@ public final class PluginAuthorizer implements Authorizer {
   }
 
   /**
- * Returns a substitute header, because plugins expect a Kafka request even when an HTTP endpoint or an inter-node API is authorized.
- */
+   * Returns a substitute header, because plugins expect a Kafka request even when an HTTP endpoint
+   * or an inter-node API is authorized.
+   */
   private static RequestHeader closestRequest(AclOperation operation) {
     ApiKeys api =
         switch (operation) {

@@ -12,7 +12,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs denied operations to the logger {@code milena.authorizer}, at most once per minute for each principal and resource, and at most {@value #LINES_MAX} lines per minute in total. This class is thread-safe.
+ * Logs denied operations to the logger {@code milena.authorizer}, at most once per minute for each
+ * principal and resource, and at most {@value #LINES_MAX} lines per minute in total. This class is
+ * thread-safe.
  */
 final class RefusalLog {
 
@@ -29,8 +31,8 @@ final class RefusalLog {
   }
 
   /**
- * @param said the denials that have been logged in this minute
- */
+   * @param said the denials that have been logged in this minute
+   */
   private record Minute(long beganNanos, Set<Refusal> said) {}
 
   private record Refusal(KafkaPrincipal principal, ResourceType type, String name) {}

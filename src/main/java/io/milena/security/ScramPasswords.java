@@ -10,14 +10,10 @@ import org.apache.kafka.common.message.AlterUserScramCredentialsRequestData.Scra
 import org.apache.kafka.common.security.scram.ScramCredential;
 import org.apache.kafka.common.security.scram.internals.ScramFormatter;
 
-/**
- * Derives the SCRAM credentials that are stored in place of passwords (RFC 5802).
- */
+/** Derives the SCRAM credentials that are stored in place of passwords (RFC 5802). */
 public final class ScramPasswords {
 
-  /**
- * A new password is set for both mechanisms, so that clients can choose either.
- */
+  /** A new password is set for both mechanisms, so that clients can choose either. */
   public static final List<ScramMechanism> MECHANISMS =
       List.of(ScramMechanism.SCRAM_SHA_256, ScramMechanism.SCRAM_SHA_512);
 
@@ -26,8 +22,9 @@ public final class ScramPasswords {
   private ScramPasswords() {}
 
   /**
- * Derives the credential for a new password, with a random salt and the default iteration count of Kafka's tools.
- */
+   * Derives the credential for a new password, with a random salt and the default iteration count
+   * of Kafka's tools.
+   */
   public static ScramCredentialImage credential(ScramMechanism mechanism, String password) {
     return credential(mechanism, password, ITERATIONS);
   }
@@ -41,9 +38,11 @@ public final class ScramPasswords {
   }
 
   /**
- * Derives the credential from a password that the client has salted and hashed, as in AlterUserScramCredentials.
- * @throws UnacceptableCredentialException if the salted password is empty
- */
+   * Derives the credential from a password that the client has salted and hashed, as in
+   * AlterUserScramCredentials.
+   *
+   * @throws UnacceptableCredentialException if the salted password is empty
+   */
   public static ScramCredentialImage credential(
       ScramMechanism mechanism, byte[] salt, byte[] saltedPassword, int iterations) {
     if (saltedPassword.length == 0) {
@@ -62,8 +61,9 @@ public final class ScramPasswords {
   }
 
   /**
- * Salts and hashes a user's new password for AlterUserScramCredentials. The password must not be empty.
- */
+   * Salts and hashes a user's new password for AlterUserScramCredentials. The password must not be
+   * empty.
+   */
   public static ScramCredentialUpsertion upsertion(
       String user, ScramMechanism mechanism, String password) {
     ScramFormatter formatter = formatter(mechanism);

@@ -7,7 +7,8 @@ import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * The key from which the HMACs of delegation tokens are derived ({@code delegation.token.secret.key}).
+ * The key from which the HMACs of delegation tokens are derived ({@code
+ * delegation.token.secret.key}).
  */
 public final class TokenSecret {
 
@@ -16,22 +17,21 @@ public final class TokenSecret {
   private final byte[] key;
 
   /**
- * @param key the key, or an empty string if delegation tokens are disabled
- */
+   * @param key the key, or an empty string if delegation tokens are disabled
+   */
   public TokenSecret(String key) {
     this.key = key.getBytes(UTF_8);
   }
 
-  /**
- * Returns whether delegation tokens are enabled.
- */
+  /** Returns whether delegation tokens are enabled. */
   public boolean isThere() {
     return key.length > 0;
   }
 
   /**
- * Returns the HMAC of a token, which its bearers use as their password. It is computed as in Kafka.
- */
+   * Returns the HMAC of a token, which its bearers use as their password. It is computed as in
+   * Kafka.
+   */
   public byte[] hmac(String tokenId) {
     try {
       Mac mac = Mac.getInstance(ALGORITHM);

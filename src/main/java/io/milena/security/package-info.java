@@ -1,5 +1,6 @@
 /**
- * Authorization rules, credentials, certificates and security plugins, independent of network connections.
+ * Authorization rules, credentials, certificates and security plugins, independent of network
+ * connections.
  */
 @NullMarked
 package io.milena.security;

@@ -194,7 +194,7 @@ class ChangedAddressesTest {
     assertThatThrownBy(
             () -> TestNode.start(directory.resolve("copy-1"), settings(beside.get(1), beside)))
         .isInstanceOf(StartupException.class)
-        .hasMessageContainingAll("runs already", "-o milena.cluster.copy=");
+        .hasMessageContainingAll("is already running", "-o milena.cluster.copy=");
 
     Uuid id = Uuid.randomUuid();
     Map<String, String> asCopy = Map.of("milena.cluster.copy", id.toString());

@@ -180,10 +180,10 @@ class SecuredNodesTest {
     refuseToJoin(usedToken, "the token has already been used, has expired");
     refuseToJoin(
         access.joinToken(Duration.ofMillis(1)), "the token has already been used, has expired");
-    refuseToJoin("", "the token (MILENA_TOKEN) is not one");
+    refuseToJoin("", "the token (MILENA_TOKEN) is invalid");
     String good = access.joinToken(Duration.ofHours(1));
-    refuseToJoin(good.replaceFirst("\\.[^.]{4}", ".xxxx"), "does not let this node in");
-    refuseToJoin(good.replaceFirst("....$", "xxxx"), "is not of the cluster that the token is for");
+    refuseToJoin(good.replaceFirst("\\.[^.]{4}", ".xxxx"), "rejected the join request");
+    refuseToJoin(good.replaceFirst("....$", "xxxx"), "does not belong to the cluster that issued the token");
     assertThatThrownBy(() -> node(3, Map.of("milena.cluster.join", first.bootstrap())))
         .isInstanceOf(StartupException.class)
         .hasMessageContaining("bin/milena token");

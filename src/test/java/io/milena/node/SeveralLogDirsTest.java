@@ -353,7 +353,7 @@ class SeveralLogDirsTest {
     settings.put("log.dirs", root.resolve("four").toString());
     assertThatThrownBy(() -> TestNode.start(single, settings))
         .isInstanceOf(StartupException.class)
-        .hasMessageContaining("log.dirs does not name " + single.resolve("partitions"));
+        .hasMessageContaining("log.dirs does not include " + single.resolve("partitions"));
     try (TestNode node = start();
         Admin admin = node.admin()) {
       create(admin, "t");
@@ -361,7 +361,7 @@ class SeveralLogDirsTest {
     settings.put("log.dirs", one.toString());
     assertThatThrownBy(() -> TestNode.start(data, settings))
         .isInstanceOf(StartupException.class)
-        .hasMessageContaining("log.dirs does not name " + two);
+        .hasMessageContaining("log.dirs does not include " + two);
     settings.put("log.dirs", single.resolve("partitions") + "," + root.resolve("four"));
     try (TestNode node = TestNode.start(single, settings);
         Admin admin = node.admin()) {

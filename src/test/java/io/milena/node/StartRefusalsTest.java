@@ -50,8 +50,8 @@ public class StartRefusalsTest {
         .filteredOn(event -> event.getLevel() == Level.WARN)
         .extracting(ILoggingEvent::getFormattedMessage)
         .containsExactly(
-            "setting num.partitons is ignored, as no node knows it: did you mean num.partitions?",
-            "setting milena.cluster.jion is ignored, as no node knows it: did you mean"
+            "Ignoring the unknown setting num.partitons: did you mean num.partitions?",
+            "Ignoring the unknown setting milena.cluster.jion: did you mean"
                 + " milena.cluster.join?");
   }
 
@@ -120,7 +120,7 @@ public class StartRefusalsTest {
     Files.move(journal, data.resolve("elsewhere"));
     assertThatThrownBy(() -> start(Map.of()).stop())
         .isInstanceOf(StartupException.class)
-        .hasMessageContainingAll(journal.toString(), "put a copy back", "--join");
+        .hasMessageContainingAll(journal.toString(), "restore a backup", "--join");
 
     Files.move(data.resolve("elsewhere"), journal);
     start(Map.of()).stop();
@@ -183,7 +183,7 @@ public class StartRefusalsTest {
             StartupException.class,
             refusal ->
                 assertThat(refusal.exitCode()).isEqualTo(StartupException.WRONG_CONFIGURATION))
-        .hasMessageContainingAll("127.0.0.1:22190 for HTTP", "listens there for the other nodes");
+        .hasMessageContainingAll("127.0.0.1:22190 for HTTP", "already uses it for the other nodes");
   }
 
   @Test
@@ -193,7 +193,7 @@ public class StartRefusalsTest {
             StartupException.class,
             refusal ->
                 assertThat(refusal.exitCode()).isEqualTo(StartupException.WRONG_CONFIGURATION))
-        .hasMessageContaining("192.0.2.1:0 for Kafka clients is not possible");
+        .hasMessageContaining("192.0.2.1:0 for Kafka clients is unavailable");
     assertThat(data).isEmptyDirectory();
   }
 

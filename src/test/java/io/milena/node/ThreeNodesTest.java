@@ -369,7 +369,7 @@ class ThreeNodesTest {
                   .map(ILoggingEvent::getFormattedMessage)
                   .anyMatch(message ->
                       message.startsWith(
-                          "waiting for other nodes: the metadata group needs 1 more of node 1 ("
+                          "waiting for other nodes: the metadata quorum needs 1 more of node 1 ("
                               + clusterAddress
                               + ")")),
           "node 2 says whom it waits for");
@@ -396,7 +396,7 @@ class ThreeNodesTest {
             StartupException.class,
             refusal -> assertThat(refusal.exitCode()).isEqualTo(StartupException.IN_USE))
         .hasMessageContainingAll(
-            "node 2 runs already", registered.clusterAddress().toString(), copy.toString());
+            "node 2 is already running", registered.clusterAddress().toString(), copy.toString());
 
     createTopic(second, "after");
     Await.until(() -> topics(first).contains("after"), "the topic at node 1");

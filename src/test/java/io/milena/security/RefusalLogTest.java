@@ -78,7 +78,7 @@ class RefusalLogTest {
     refuse("ana", "orders");
     assertThat(said()).hasSize(3);
     assertThat(said().getFirst())
-        .isEqualTo("User:ana at 127.0.0.1 was refused READ on TOPIC orders: no rule allows it");
+        .isEqualTo("User:ana at 127.0.0.1 was denied READ on TOPIC orders: no rule allows it");
     nowSeconds = 60;
     refuse("ana", "orders");
     assertThat(said()).hasSize(4);

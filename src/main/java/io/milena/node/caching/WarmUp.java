@@ -30,7 +30,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends a newly started node the requests that clients send first. The node may become a leader a second later, and its clients would then wait while classes are loaded for the first request of each type. On two busy cores, the first ApiVersions request alone took 80 to 870 ms, and later ones 2 to 15 ms.
+ * Sends a newly started node the requests that clients send first. The node may become a leader a
+ * second later, and its clients would then wait while classes are loaded for the first request of
+ * each type. On two busy cores, the first ApiVersions request alone took 80 to 870 ms, and later
+ * ones 2 to 15 ms.
  */
 public final class WarmUp {
 
@@ -41,9 +44,7 @@ public final class WarmUp {
 
   private WarmUp() {}
 
-  /**
- * Starts the warm-up in the background. Nothing depends on its result.
- */
+  /** Starts the warm-up in the background. Nothing depends on its result. */
   public static void begin(KafkaListener listener, PrivateClient client) {
     Thread.ofVirtual()
         .name(CLIENT_ID)
@@ -51,17 +52,19 @@ public final class WarmUp {
           try {
             ask(listener, client);
           } catch (IOException | RuntimeException notWarm) {
-            LOG.debug("Warm-up failed, so the first requests will be slower: {}", notWarm.toString());
+            LOG.debug(
+                "Warm-up failed, so the first requests will be slower: {}", notWarm.toString());
           }
         });
   }
 
   /**
- * Sends one request of each type.
- * @param listener the inter-node listener of this node
- * @param client authenticates the connection
- * @throws IOException if a request gets no response
- */
+   * Sends one request of each type.
+   *
+   * @param listener the inter-node listener of this node
+   * @param client authenticates the connection
+   * @throws IOException if a request gets no response
+   */
   static void ask(KafkaListener listener, PrivateClient client) throws IOException {
     HostPort reached = listener.reached();
     InetSocketAddress known = InetSocketAddress.createUnresolved(reached.host(), reached.port());
@@ -85,9 +88,7 @@ public final class WarmUp {
     sendFile();
   }
 
-  /**
- * Transfers a file once, because the JVM generates a class the first time it sends a segment.
- */
+  /** Transfers a file once, because the JVM generates a class the first time it sends a segment. */
   private static void sendFile() throws IOException {
     Pipe pipe = Pipe.open();
     try (Pipe.SinkChannel sink = pipe.sink();
@@ -103,9 +104,7 @@ public final class WarmUp {
     }
   }
 
-  /**
- * Returns a request for a topic that does not exist.
- */
+  /** Returns a request for a topic that does not exist. */
   private static ProduceRequestData produce() {
     ProduceRequestData.TopicProduceDataCollection topics =
         new ProduceRequestData.TopicProduceDataCollection();
@@ -133,9 +132,7 @@ public final class WarmUp {
                     .setPartitions(List.of(new FetchRequestData.FetchPartition()))));
   }
 
-  /**
- * Returns the request that a consumer sends first to a new leader.
- */
+  /** Returns the request that a consumer sends first to a new leader. */
   private static OffsetForLeaderEpochRequestData epochEnd() {
     OffsetForLeaderEpochRequestData request = new OffsetForLeaderEpochRequestData();
     request

@@ -18,8 +18,12 @@ import java.util.concurrent.Executor;
 import org.apache.kafka.common.config.ConfigResource;
 
 /**
- * Rejects dynamic configuration changes that would leave a listener of this node unable to load its certificates (KIP-226). Clients send per-node changes to that node, which is the only one that has the files.
- * @param staticConfig this node's static configuration under Kafka's names, including {@code node.id}
+ * Rejects dynamic configuration changes that would leave a listener of this node unable to load its
+ * certificates (KIP-226). Clients send per-node changes to that node, which is the only one that
+ * has the files.
+ *
+ * @param staticConfig this node's static configuration under Kafka's names, including {@code
+ *     node.id}
  * @param io the executor that reads the files
  */
 public record CertificateCheck(
@@ -44,9 +48,7 @@ public record CertificateCheck(
         () -> security.refusal(EffectiveConfigs.setOfNode(after, staticConfig)), io);
   }
 
-  /**
- * Returns the new value of each changed TLS setting, or empty for one that is removed.
- */
+  /** Returns the new value of each changed TLS setting, or empty for one that is removed. */
   private static Map<String, Optional<String>> differenceOfTls(
       MetadataImage image, ConfigChanges changes) {
     Map<String, Optional<String>> difference = new HashMap<>();

@@ -14,13 +14,13 @@ import java.util.regex.Pattern;
 import org.apache.kafka.common.config.ConfigException;
 
 /**
- * The file {@code DIR/client.properties}, with which clients on this machine authenticate as the administrator. Only the owner of the directory can read it. It is created if it is missing, and its values may be edited.
+ * The file {@code DIR/client.properties}, with which clients on this machine authenticate as the
+ * administrator. Only the owner of the directory can read it. It is created if it is missing, and
+ * its values may be edited.
  */
 public final class ClientProperties {
 
-  /**
- * The name of the file.
- */
+  /** The name of the file. */
   public static final String NAME = "client.properties";
 
   private static final String LOGIN = "sasl.jaas.config";
@@ -34,8 +34,9 @@ public final class ClientProperties {
           "ssl.truststore.location");
 
   /**
- * Matches the only login module that a node writes. Allowing others would allow loading any class.
- */
+   * Matches the only login module that a node writes. Allowing others would allow loading any
+   * class.
+   */
   private static final Pattern SCRAM_LOGIN =
       Pattern.compile(
           "\\s*org\\.apache\\.kafka\\.common\\.security\\.scram\\.ScramLoginModule\\s+required"
@@ -44,9 +45,12 @@ public final class ClientProperties {
   private ClientProperties() {}
 
   /**
- * Returns the settings that a node writes, from a file that the user did not specify explicitly. Other settings are dropped, because some make a client load classes, and {@code config.providers} can read any file.
- * @throws ConfigException if the file uses a login module other than SCRAM
- */
+   * Returns the settings that a node writes, from a file that the user did not specify explicitly.
+   * Other settings are dropped, because some make a client load classes, and {@code
+   * config.providers} can read any file.
+   *
+   * @throws ConfigException if the file uses a login module other than SCRAM
+   */
   public static Map<String, String> known(Properties file) {
     Map<String, String> known = new HashMap<>();
     for (String key : KEYS) {
@@ -61,8 +65,9 @@ public final class ClientProperties {
   }
 
   /**
- * Returns the administrator's initial password. Every node can derive it, so the file can be written on every machine without sending the password between them.
- */
+   * Returns the administrator's initial password. Every node can derive it, so the file can be
+   * written on every machine without sending the password between them.
+   */
   public static String password(Path dataDirectory) {
     return new NodeCertificates(dataDirectory).derive("administrator");
   }

@@ -11,9 +11,7 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.TreeSet;
 
-/**
- * Collects the host names and IP addresses that a node's certificates must be valid for.
- */
+/** Collects the host names and IP addresses that a node's certificates must be valid for. */
 final class Names {
 
   private Names() {}
@@ -35,8 +33,8 @@ final class Names {
   }
 
   /**
- * Returns the advertised hosts of the TLS listeners, which any listener certificate must cover.
- */
+   * Returns the advertised hosts of the TLS listeners, which any listener certificate must cover.
+   */
   static Set<String> advertised(NodeConfig config) {
     Set<String> names = new TreeSet<>();
     config.listeners().all().stream()
@@ -65,8 +63,8 @@ final class Names {
   }
 
   /**
- * Normalizes a host to the form used in certificates. An IPv6 address has several textual forms.
- */
+   * Normalizes a host to the form used in certificates. An IPv6 address has several textual forms.
+   */
   private static String literal(String host) {
     String withoutZone = host.replaceFirst("%.*", "");
     return withoutZone.contains(":")

@@ -31,7 +31,9 @@ import java.util.TreeSet;
 import org.apache.kafka.common.Uuid;
 
 /**
- * The keys and certificates of a node in a secured cluster. A running node reloads these files when they change.
+ * The keys and certificates of a node in a secured cluster. A running node reloads these files when
+ * they change.
+ *
  * <pre>
  * DIR/security/ca.key        the CA's key; every node has it, to renew certificates and admit nodes
  * DIR/security/ca.pem        the cluster's CA certificate, which nodes trust for inter-node TLS
@@ -54,37 +56,31 @@ public final class NodeCertificates {
 
   private final Path directory;
 
-  /**
- * Accesses the certificates of a data directory, which need not exist yet.
- */
+  /** Accesses the certificates of a data directory, which need not exist yet. */
   public NodeCertificates(Path dataDirectory) {
     this.directory = SecuredDefaults.directory(dataDirectory);
   }
 
-  /**
- * Returns the path of one of the files.
- */
+  /** Returns the path of one of the files. */
   public Path file(String name) {
     return directory.resolve(name);
   }
 
-  /**
- * Returns whether the CA exists, which is required to issue the other certificates.
- */
+  /** Returns whether the CA exists, which is required to issue the other certificates. */
   public boolean hasAuthority() {
     return Files.exists(file(AUTHORITY_KEY));
   }
 
-  /**
- * Loads the cluster's CA.
- */
+  /** Loads the cluster's CA. */
   public CertificateAuthority authority() throws IOException {
     return authority(Files.readString(file(AUTHORITY)) + Files.readString(file(AUTHORITY_KEY)));
   }
 
   /**
- * Derives a secret for the given purpose from the CA's key, so that only nodes can compute it. The cluster secret is not suitable: if the cluster was initially unsecured, anyone could request it.
- */
+   * Derives a secret for the given purpose from the CA's key, so that only nodes can compute it.
+   * The cluster secret is not suitable: if the cluster was initially unsecured, anyone could
+   * request it.
+   */
   public String derive(String purpose) {
     try {
       return new ClusterSecret(Pem.of(authority().key()), Uuid.ZERO_UUID).derive(purpose);
@@ -101,18 +97,14 @@ public final class NodeCertificates {
     }
   }
 
-  /**
- * Creates a new CA for a cluster that is being bootstrapped.
- */
+  /** Creates a new CA for a cluster that is being bootstrapped. */
   public void found(String clusterId, Instant now) throws IOException {
     CertificateAuthority authority =
         CertificateAuthority.create("Milena cluster " + clusterId, now, LIFE_OF_AUTHORITY);
     begin(authority, Pem.of(List.of(authority.certificate())));
   }
 
-  /**
- * Stores the CA that a node of the cluster sent in its join response.
- */
+  /** Stores the CA that a node of the cluster sent in its join response. */
   public void join(Admission admission) throws IOException {
     begin(authority(admission.authority()), admission.trusted());
   }
@@ -127,9 +119,7 @@ public final class NodeCertificates {
         file(AUTHORITY_KEY), Pem.of(authority.key())); // last: marks completion
   }
 
-  /**
- * Returns the join response for a new node, which includes the CA.
- */
+  /** Returns the join response for a new node, which includes the CA. */
   public Admission admit(ClusterInfo cluster) {
     try {
       return new Admission(
@@ -143,11 +133,13 @@ public final class NodeCertificates {
   }
 
   /**
- * Issues missing certificates, and replaces those that are past two thirds of their validity period or lack a host name. The operator must renew certificates from another CA.
- * @param hosts the node's host names and IP addresses; empty to keep the current ones
- * @param isEarly whether to also replace certificates that are not due yet, except for the CA's
- * @return the names of the files that were written
- */
+   * Issues missing certificates, and replaces those that are past two thirds of their validity
+   * period or lack a host name. The operator must renew certificates from another CA.
+   *
+   * @param hosts the node's host names and IP addresses; empty to keep the current ones
+   * @param isEarly whether to also replace certificates that are not due yet, except for the CA's
+   * @return the names of the files that were written
+   */
   public List<String> renew(Set<String> hosts, boolean isEarly, Instant now) throws IOException {
     List<String> made = new ArrayList<>();
     CertificateAuthority authority = authority();
@@ -180,8 +172,9 @@ public final class NodeCertificates {
   }
 
   /**
- * Returns whether nodes renew a certificate automatically, which they do if the cluster's CA issued it.
- */
+   * Returns whether nodes renew a certificate automatically, which they do if the cluster's CA
+   * issued it.
+   */
   public static boolean isRenewed(X509Certificate certificate, CertificateAuthority authority) {
     return certificate
         .getIssuerX500Principal()
@@ -189,8 +182,9 @@ public final class NodeCertificates {
   }
 
   /**
- * Renews the CA certificate with the same key, so that both the old and the new one validate all issued certificates.
- */
+   * Renews the CA certificate with the same key, so that both the old and the new one validate all
+   * issued certificates.
+   */
   private CertificateAuthority renewAuthority(CertificateAuthority old, Instant now)
       throws IOException {
     CertificateAuthority renewed = old.renewed(now, LIFE_OF_AUTHORITY);
@@ -202,16 +196,15 @@ public final class NodeCertificates {
     return renewed;
   }
 
-  /**
- * Records the hosts that a listener certificate must cover.
- */
+  /** Records the hosts that a listener certificate must cover. */
   void advertise(Set<String> hosts) throws IOException {
     AtomicFileWriter.write(file(ADVERTISED), String.join("\n", hosts));
   }
 
   /**
- * Returns the advertised hosts that a certificate does not cover, and for which clients would therefore reject it. The list is empty if the node has never started.
- */
+   * Returns the advertised hosts that a certificate does not cover, and for which clients would
+   * therefore reject it. The list is empty if the node has never started.
+   */
   public List<String> advertisedWithout(X509Certificate certificate) throws IOException {
     if (!Files.exists(file(ADVERTISED))) {
       return List.of();
@@ -224,25 +217,19 @@ public final class NodeCertificates {
         .toList();
   }
 
-  /**
- * Installs a listener certificate that the operator provides and must renew.
- */
+  /** Installs a listener certificate that the operator provides and must renew. */
   public void show(String key, String chain) throws IOException {
     AtomicFileWriter.writeSecret(file(SecuredDefaults.LISTENER), key.strip() + "\n" + chain);
   }
 
-  /**
- * Adds CA certificates to the trust store that clients on this machine use.
- */
+  /** Adds CA certificates to the trust store that clients on this machine use. */
   public void trust(List<X509Certificate> authorities) throws IOException {
     Set<X509Certificate> trusted = new LinkedHashSet<>(certificates(SecuredDefaults.TRUSTED));
     trusted.addAll(authorities);
     AtomicFileWriter.write(file(SecuredDefaults.TRUSTED), Pem.of(List.copyOf(trusted)));
   }
 
-  /**
- * Returns the certificates in one of the files.
- */
+  /** Returns the certificates in one of the files. */
   public List<X509Certificate> certificates(String name) throws IOException {
     try {
       List<X509Certificate> found = Pem.certificates(Files.readString(file(name)));
@@ -255,9 +242,7 @@ public final class NodeCertificates {
     }
   }
 
-  /**
- * Returns whether two thirds of a certificate's validity period have passed.
- */
+  /** Returns whether two thirds of a certificate's validity period have passed. */
   static boolean isDue(X509Certificate certificate, Instant now) {
     Instant from = certificate.getNotBefore().toInstant();
     Duration life = Duration.between(from, certificate.getNotAfter().toInstant());

@@ -12,25 +12,23 @@ import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Sets up the certificates of a secured node before it starts, and renews them while it runs.
- */
+/** Sets up the certificates of a secured node before it starts, and renews them while it runs. */
 public final class Securing {
 
   private static final Logger LOG = LoggerFactory.getLogger(Securing.class);
 
-  /**
- * How long before an operator-provided certificate expires the node starts to warn about it.
- */
+  /** How long before an operator-provided certificate expires the node starts to warn about it. */
   private static final Duration OWNERS_TURN = Duration.ofDays(30);
 
   private Securing() {}
 
   /**
- * Creates any missing keys, certificates and client settings. Does nothing unless {@code milena.secure} is set.
- * @param isAlone whether this is the only node of the cluster, in which case it may create the CA
- * @throws StartupException if the files cannot be read or written, or if the CA is missing
- */
+   * Creates any missing keys, certificates and client settings. Does nothing unless {@code
+   * milena.secure} is set.
+   *
+   * @param isAlone whether this is the only node of the cluster, in which case it may create the CA
+   * @throws StartupException if the files cannot be read or written, or if the CA is missing
+   */
   public static void prepare(NodeConfig config, String clusterId, boolean isAlone) {
     if (!config.isSecured()) {
       return;
@@ -57,8 +55,9 @@ public final class Securing {
   }
 
   /**
- * Renews the certificates that are due, which the listeners then reload automatically. Blocks on file I/O.
- */
+   * Renews the certificates that are due, which the listeners then reload automatically. Blocks on
+   * file I/O.
+   */
   public static void renew(NodeConfig config) {
     try {
       renew(new NodeCertificates(config.dataDirectory()), Set.of(), Instant.now());
@@ -67,22 +66,22 @@ public final class Securing {
     }
   }
 
-  /**
- * Renews the certificates that are due, and returns whether there were any.
- */
+  /** Renews the certificates that are due, and returns whether there were any. */
   private static boolean renew(NodeCertificates certificates, Set<String> hosts, Instant now)
       throws IOException {
     List<String> made = certificates.renew(hosts, false, now);
     if (made.contains(SecuredDefaults.AUTHORITY)) {
       LOG.warn(
-          "The cluster's CA certificate was renewed because the old one expires in a few years." + " Distribute the updated {} to clients before then",
+          "The cluster's CA certificate was renewed because the old one expires in a few years."
+              + " Distribute the updated {} to clients before then",
           certificates.file(SecuredDefaults.TRUSTED));
     }
     X509Certificate shown = certificates.certificates(SecuredDefaults.LISTENER).getFirst();
     Duration left = Duration.between(now, shown.getNotAfter().toInstant());
     if (left.compareTo(OWNERS_TURN) < 0) { // our own would have been renewed by now
       LOG.warn(
-          "The certificate in {} expires in {} days and is not renewed automatically: install a" + " new one with 'bin/milena certs use'",
+          "The certificate in {} expires in {} days and is not renewed automatically: install a"
+              + " new one with 'bin/milena certs use'",
           certificates.file(SecuredDefaults.LISTENER),
           left.toDays());
     }

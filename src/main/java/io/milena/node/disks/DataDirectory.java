@@ -23,6 +23,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A node's data directory and log directories, which are locked while the node runs.
+ *
  * <pre>
  * DIR/partitions/         meta.properties, which identifies the owner; also the partition replicas
  *                         and checkpoints, unless log.dirs specifies other directories
@@ -43,16 +44,12 @@ public final class DataDirectory implements AutoCloseable {
   private final Path root;
   private final LogDirectory partitions;
 
-  /**
- * All paths in {@code log.dirs}. {@link #logs} contains those that could be opened.
- */
+  /** All paths in {@code log.dirs}. {@link #logs} contains those that could be opened. */
   private final List<Path> logPaths;
 
   private final List<LogDirectory> logs;
 
-  /**
- * The log directories that had no owner before this process marked them.
- */
+  /** The log directories that had no owner before this process marked them. */
   private final Set<LogDirectory> marked = new HashSet<>();
 
   private DataDirectory(
@@ -64,10 +61,14 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
- * Opens and locks the data directory and any separate log directories, creating them if necessary. The caller must have checked them with {@link io.milena.node.settings.DataLocation#checkOwnership}, because they are marked as Milena's.
- * @param logDirs the value of {@code log.dirs}; empty to store the logs in the data directory
- * @throws StartupException if another node uses one of the directories, or if the data directory or all log directories are not writable
- */
+   * Opens and locks the data directory and any separate log directories, creating them if
+   * necessary. The caller must have checked them with {@link
+   * io.milena.node.settings.DataLocation#checkOwnership}, because they are marked as Milena's.
+   *
+   * @param logDirs the value of {@code log.dirs}; empty to store the logs in the data directory
+   * @throws StartupException if another node uses one of the directories, or if the data directory
+   *     or all log directories are not writable
+   */
   public static DataDirectory open(Path root, List<Path> logDirs) {
     LogDirectory partitions = openHome(root);
     List<Path> paths =
@@ -130,9 +131,7 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  /**
- * Opens a log directory. If it is unusable, only its own replicas go offline.
- */
+  /** Opens a log directory. If it is unusable, only its own replicas go offline. */
   private static Optional<LogDirectory> openLogs(Path root, Path path, LogDirectory partitions) {
     if (path.equals(partitions.path())) {
       return Optional.of(partitions);
@@ -159,8 +158,10 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
- * Restricts the directories to their owner, because they contain records and credentials. New directories are created that way, but an existing directory or a mount point may be more permissive.
- */
+   * Restricts the directories to their owner, because they contain records and credentials. New
+   * directories are created that way, but an existing directory or a mount point may be more
+   * permissive.
+   */
   public void closeToOthers() {
     Stream.concat(Stream.of(root), logs.stream().map(LogDirectory::path))
         .forEach(path -> {
@@ -168,7 +169,8 @@ public final class DataDirectory implements AutoCloseable {
             PrivateDirectory.close(path);
           } catch (IOException failure) {
             LOG.warn(
-                "Other users on this machine may be able to read {}: {}. Make the node's user its" + " owner, and set its permissions to 0700",
+                "Other users on this machine may be able to read {}: {}. Make the node's user its"
+                    + " owner, and set its permissions to 0700",
                 path,
                 failure.toString());
           }
@@ -183,8 +185,9 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
- * Returns whether a node has ever completed its startup with a data directory, which need not exist.
- */
+   * Returns whether a node has ever completed its startup with a data directory, which need not
+   * exist.
+   */
   public static boolean hasServed(Path root) {
     return Files.exists(root.resolve(LOG_DIRS));
   }
@@ -193,23 +196,20 @@ public final class DataDirectory implements AutoCloseable {
     return root;
   }
 
-  /**
- * Returns the default directory for partition replicas.
- */
+  /** Returns the default directory for partition replicas. */
   LogDirectory partitions() {
     return partitions;
   }
 
-  /**
- * Returns the directory of the metadata journal.
- */
+  /** Returns the directory of the metadata journal. */
   public Path metadata() {
     return root.resolve("metadata");
   }
 
   /**
- * Fails if the node has run before but its metadata is missing. It would otherwise bootstrap a new cluster with the same ID, in which every log would be quarantined.
- */
+   * Fails if the node has run before but its metadata is missing. It would otherwise bootstrap a
+   * new cluster with the same ID, in which every log would be quarantined.
+   */
   public void checkMetadata() {
     Path journal = metadata().resolve("events");
     if (hasServed(root) && !Files.isDirectory(journal)) {
@@ -219,16 +219,18 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
- * Returns the identity of the node that owns this directory, or empty if the directory is new.
- */
+   * Returns the identity of the node that owns this directory, or empty if the directory is new.
+   */
   public Optional<LogDirectory.Meta> owner() {
     return partitions.meta();
   }
 
   /**
- * Marks the data directory and all unowned log directories as belonging to this node. It is called again if the node ID changes.
- * @param directoryId the ID of the data directory
- */
+   * Marks the data directory and all unowned log directories as belonging to this node. It is
+   * called again if the node ID changes.
+   *
+   * @param directoryId the ID of the data directory
+   */
   public void mark(String clusterId, int nodeId, Uuid directoryId) {
     partitions.writeMeta(new LogDirectory.Meta(clusterId, nodeId, directoryId));
     for (LogDirectory directory : logs) {
@@ -243,15 +245,20 @@ public final class DataDirectory implements AutoCloseable {
           marked.add(directory);
         }
       } catch (LogFailedException failure) {
-        LOG.warn("Failed to write meta.properties in log directory {}: {}", directory.path(), failure.getMessage());
+        LOG.warn(
+            "Failed to write meta.properties in log directory {}: {}",
+            directory.path(),
+            failure.getMessage());
       }
     }
   }
 
   /**
- * Assigns all of a node's directories to another cluster ID. The data directory is updated last, so that an interrupted operation is repeated.
- * @return the new owner of the data directory
- */
+   * Assigns all of a node's directories to another cluster ID. The data directory is updated last,
+   * so that an interrupted operation is repeated.
+   *
+   * @return the new owner of the data directory
+   */
   public LogDirectory.Meta moveToCluster(LogDirectory.Meta owner, String clusterId) {
     for (LogDirectory directory : logs) {
       Optional<LogDirectory.Meta> meta = directory.meta();
@@ -266,9 +273,10 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
- * Returns the log directories, after verifying that they belong to this node.
- * @throws StartupException if one belongs to another node or cluster
- */
+   * Returns the log directories, after verifying that they belong to this node.
+   *
+   * @throws StartupException if one belongs to another node or cluster
+   */
   public LogDirectories logDirectories(String clusterId, int nodeId) {
     List<LogDirectory> own = new ArrayList<>();
     List<Path> known = knownLogPaths();
@@ -307,9 +315,11 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
- * Returns whether a former log directory is no longer configured and no longer exists. Its disk was removed, and its replicas are rebuilt.
- * @throws StartupException if a directory that still contains logs is no longer configured
- */
+   * Returns whether a former log directory is no longer configured and no longer exists. Its disk
+   * was removed, and its replicas are rebuilt.
+   *
+   * @throws StartupException if a directory that still contains logs is no longer configured
+   */
   private boolean hasGivenUpDirectories() {
     List<Path> missing = knownLogPaths();
     missing.removeAll(logPaths);
@@ -319,7 +329,8 @@ public final class DataDirectory implements AutoCloseable {
         throw StartupException.wrongConfiguration(
             "log.dirs does not include "
                 + path
-                + ", which contains logs of this node: add it again, or first move its logs with" + " kafka-reassign-partitions. To discard the logs, rename the directory");
+                + ", which contains logs of this node: add it again, or first move its logs with"
+                + " kafka-reassign-partitions. To discard the logs, rename the directory");
       }
       if (!Files.isDirectory(path)) {
         gone.add(path);
@@ -327,7 +338,8 @@ public final class DataDirectory implements AutoCloseable {
     }
     if (!gone.isEmpty()) {
       LOG.warn(
-          "Log directories {} are no longer in log.dirs and do not exist. Their replicas are" + " rebuilt from other nodes",
+          "Log directories {} are no longer in log.dirs and do not exist. Their replicas are"
+              + " rebuilt from other nodes",
           gone);
     }
     return !gone.isEmpty();
@@ -347,9 +359,7 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  /**
- * Records the current log directories, which the next start expects to be configured again.
- */
+  /** Records the current log directories, which the next start expects to be configured again. */
   void rememberLogDirectories() {
     Path file = root.resolve(LOG_DIRS);
     Path home = root.toAbsolutePath().normalize();

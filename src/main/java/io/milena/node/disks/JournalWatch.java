@@ -11,23 +11,25 @@ import io.milena.journal.JournalFailed;
 import io.milena.raft.LostEntriesException;
 import java.util.concurrent.CompletableFuture;
 
-/**
- * Detects that a node's metadata journal can no longer be read or written.
- */
+/** Detects that a node's metadata journal can no longer be read or written. */
 public final class JournalWatch {
 
-  /**
- * The remedy for corrupt or missing metadata, to be appended to a description of the problem.
- */
+  /** The remedy for corrupt or missing metadata, to be appended to a description of the problem. */
   static final String RESTORE =
-      ". If the node is still running elsewhere ('bin/milena cluster' shows where), this is a copy" + " of its directory: leave it stopped, and check that --join and milena.cluster.join" + " refer to this node's own cluster. Otherwise restore a backup, if you have one. If other" + " nodes have the cluster's metadata, unregister this node there, and start it with an" + " empty data directory and --join. Keep the old directory until you have verified that" + " no records are missing";
+      ". If the node is still running elsewhere ('bin/milena cluster' shows where), this is a copy"
+          + " of its directory: leave it stopped, and check that --join and milena.cluster.join"
+          + " refer to this node's own cluster. Otherwise restore a backup, if you have one. If"
+          + " other nodes have the cluster's metadata, unregister this node there, and start it"
+          + " with an empty data directory and --join. Keep the old directory until you have"
+          + " verified that no records are missing";
 
   private JournalWatch() {}
 
   /**
- * Starts watching. Must be called before the journal is read.
- * @return a future that completes with a human-readable reason when the journal has failed
- */
+   * Starts watching. Must be called before the journal is read.
+   *
+   * @return a future that completes with a human-readable reason when the journal has failed
+   */
   public static CompletableFuture<String> start(ActorSystem<?> system) {
     CompletableFuture<String> failed = new CompletableFuture<>();
     ActorRef<JournalFailed> watch =

@@ -13,7 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Waits for the recovery of a starting node's logs, and reports its progress. There is no timeout, because the duration depends on the amount of data.
+ * Waits for the recovery of a starting node's logs, and reports its progress. There is no timeout,
+ * because the duration depends on the amount of data.
  */
 public final class LogRecovery {
 
@@ -21,17 +22,17 @@ public final class LogRecovery {
 
   private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(1);
 
-  /**
- * Progress is logged once per this many checks.
- */
+  /** Progress is logged once per this many checks. */
   private static final int LOOKS_PER_LINE = 10;
 
   private LogRecovery() {}
 
   /**
- * Returns when every log is either open or has been reported to the metadata quorum as offline, so that other nodes lead the partitions of a failed disk. The node must be registered.
- * @throws StartupException if the thread is interrupted
- */
+   * Returns when every log is either open or has been reported to the metadata quorum as offline,
+   * so that other nodes lead the partitions of a failed disk. The node must be registered.
+   *
+   * @throws StartupException if the thread is interrupted
+   */
   public static void run(LocalReplicas replicas, DataDirectory data, StartingFile starting) {
     replicas.removeStrays();
     await(

@@ -13,9 +13,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Exposes a node's log directories and replicas to the request handlers.
- */
+/** Exposes a node's log directories and replicas to the request handlers. */
 public record NodeLogDirectories(LogDirectories directories, LocalReplicas replicas)
     implements io.milena.wire.handler.nodes.LogDirectories {
 

@@ -10,7 +10,8 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Set;
 
 /**
- * Manages directories that only their owner can access, regardless of the permissions of the files in them.
+ * Manages directories that only their owner can access, regardless of the permissions of the files
+ * in them.
  */
 final class PrivateDirectory {
 
@@ -18,16 +19,12 @@ final class PrivateDirectory {
 
   private PrivateDirectory() {}
 
-  /**
- * Creates a private directory and any missing parents.
- */
+  /** Creates a private directory and any missing parents. */
   static void create(Path directory) throws IOException {
     Files.createDirectories(directory, AtomicFileWriter.permissions(directory, PERMISSIONS));
   }
 
-  /**
- * Restricts an existing directory to its owner.
- */
+  /** Restricts an existing directory to its owner. */
   static void close(Path directory) throws IOException {
     var view = Files.getFileAttributeView(directory, PosixFileAttributeView.class);
     Set<PosixFilePermission> wanted = PosixFilePermissions.fromString(PERMISSIONS);

@@ -8,7 +8,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The file {@code DIR/milena.starting}, which reports the progress of a slow startup as {@code key=value} lines. {@code bin/milena} reads it to decide whether to keep waiting. A fast startup does not write it.
+ * The file {@code DIR/milena.starting}, which reports the progress of a slow startup as {@code
+ * key=value} lines. {@code bin/milena} reads it to decide whether to keep waiting. A fast startup
+ * does not write it.
+ *
  * <pre>
  * pid=4711
  * awaits=itself            or "others" if the node cannot serve until other nodes run
@@ -19,22 +22,14 @@ public final class StartingFile {
 
   private static final Logger LOG = LoggerFactory.getLogger(StartingFile.class);
 
-  /**
- * The name of the file in the data directory.
- */
+  /** The name of the file in the data directory. */
   public static final String NAME = "milena.starting";
 
-  /**
- * What the startup is waiting for.
- */
+  /** What the startup is waiting for. */
   public enum Awaits {
-    /**
- * The node's own work. It will become ready without intervention.
- */
+    /** The node's own work. It will become ready without intervention. */
     ITSELF,
-    /**
- * Other nodes, which may not have been started.
- */
+    /** Other nodes, which may not have been started. */
     OTHERS
   }
 
@@ -42,17 +37,20 @@ public final class StartingFile {
   private boolean hasEnded;
 
   /**
- * Creates the progress file for one startup.
- * @param directory the node's data directory
- */
+   * Creates the progress file for one startup.
+   *
+   * @param directory the node's data directory
+   */
   public StartingFile(Path directory) {
     this.directory = directory;
   }
 
   /**
- * Replaces the reported status, unless the startup has ended. A failure to write does not affect the startup. May be called from any thread.
- * @param doing a human-readable, single-line description of the current step
- */
+   * Replaces the reported status, unless the startup has ended. A failure to write does not affect
+   * the startup. May be called from any thread.
+   *
+   * @param doing a human-readable, single-line description of the current step
+   */
   public synchronized void write(Awaits awaits, String doing) {
     if (hasEnded) {
       return;
@@ -71,9 +69,7 @@ public final class StartingFile {
     }
   }
 
-  /**
- * Deletes the file after the startup has succeeded or failed.
- */
+  /** Deletes the file after the startup has succeeded or failed. */
   public synchronized void end() {
     hasEnded = true;
     try {

@@ -1,5 +1,6 @@
 /**
- * Manages a node's data directory and log directories: locking, recovery at startup, and the handling of disk failures.
+ * Manages a node's data directory and log directories: locking, recovery at startup, and the
+ * handling of disk failures.
  */
 @NullMarked
 package io.milena.node.disks;

@@ -18,9 +18,12 @@ import java.util.UUID;
 import org.apache.kafka.common.Uuid;
 
 /**
- * The identity of this node and its cluster. It is read from the data directory or, for a new directory, determined by {@link ClusterSearch}.
+ * The identity of this node and its cluster. It is read from the data directory or, for a new
+ * directory, determined by {@link ClusterSearch}.
+ *
  * @param nodeId the ID of this node
- * @param isIdChosen whether the ID was chosen automatically and is not registered yet, so that it can be replaced if it is taken
+ * @param isIdChosen whether the ID was chosen automatically and is not registered yet, so that it
+ *     can be replaced if it is taken
  * @param clusterId the ID of the cluster
  * @param secret the secret with which the nodes authenticate each other
  * @param directoryId the ID of the data directory
@@ -38,28 +41,23 @@ public record Belonging(
     Optional<Uuid> copyOf,
     List<ClusterInfo.Member> known) {
 
-  /**
- * The ID of a node that bootstraps a cluster, if none is configured.
- */
+  /** The ID of a node that bootstraps a cluster, if none is configured. */
   private static final int FIRST_NODE_ID = 1;
 
   private static final String CLUSTER_ID = "milena.cluster.id";
 
   /**
- * A short timeout for a node that already knows its cluster and does not depend on a response. Other starting nodes accept the connection, but only respond once they are ready.
- */
+   * A short timeout for a node that already knows its cluster and does not depend on a response.
+   * Other starting nodes accept the connection, but only respond once they are ready.
+   */
   private static final int OWNER_ASK_TIMEOUT_MS = 1_000;
 
-  /**
- * Returns whether the cluster has other nodes that this one may have to find.
- */
+  /** Returns whether the cluster has other nodes that this one may have to find. */
   public boolean hasOthers() {
     return known.stream().anyMatch(node -> node.nodeId() != nodeId);
   }
 
-  /**
- * Returns this node's last known address in the cluster.
- */
+  /** Returns this node's last known address in the cluster. */
   public Optional<ClusterAddress> lastAddress() {
     return known.stream()
         .filter(node -> node.nodeId() == nodeId)
@@ -69,9 +67,11 @@ public record Belonging(
   }
 
   /**
- * Determines the identity. For a new data directory, it searches for the cluster without a timeout, and then marks the directory.
- * @throws StartupException if the directory belongs to another node or cluster
- */
+   * Determines the identity. For a new data directory, it searches for the cluster without a
+   * timeout, and then marks the directory.
+   *
+   * @throws StartupException if the directory belongs to another node or cluster
+   */
   public static Belonging of(NodeConfig config, DataDirectory data) {
     Optional<LogDirectory.Meta> owner = data.owner();
     if (owner.isPresent()) {
@@ -119,8 +119,10 @@ public record Belonging(
   }
 
   /**
- * Returns the ID for a new cluster, which is random unless {@code milena.cluster.id} is set. Kafka's cluster IDs are UUIDs, but some users specify a name, from which a UUID is then derived.
- */
+   * Returns the ID for a new cluster, which is random unless {@code milena.cluster.id} is set.
+   * Kafka's cluster IDs are UUIDs, but some users specify a name, from which a UUID is then
+   * derived.
+   */
   private static Uuid newClusterId(NodeConfig config) {
     if (!config.akka().hasPath(CLUSTER_ID)) {
       return Uuid.randomUuid();
@@ -135,8 +137,9 @@ public record Belonging(
   }
 
   /**
- * Fails if another node has the configured ID. The metadata quorum would reject it too, but could not route its response to a node with a duplicate ID.
- */
+   * Fails if another node has the configured ID. The metadata quorum would reject it too, but could
+   * not route its response to a node with a duplicate ID.
+   */
   private static void refuseIdOfAnother(NodeConfig config, ClusterInfo cluster, int id) {
     for (ClusterInfo.Member node : cluster.nodes()) {
       if (node.nodeId() == id) {
@@ -145,7 +148,10 @@ public record Belonging(
                 + id
                 + " belongs to the node at "
                 + node.address()
-                + ", which has another data directory: give this node another " + idSetting(config) + ", or unregister that node first if it is permanently gone (kafka-cluster.sh" + " unregister --id "
+                + ", which has another data directory: give this node another "
+                + idSetting(config)
+                + ", or unregister that node first if it is permanently gone (kafka-cluster.sh"
+                + " unregister --id "
                 + id
                 + ")");
       }
@@ -156,9 +162,7 @@ public record Belonging(
     data.mark(clusterId.toString(), nodeId, directoryId);
   }
 
-  /**
- * Assigns a new node ID to the data directory, because the automatically chosen one is taken.
- */
+  /** Assigns a new node ID to the data directory, because the automatically chosen one is taken. */
   public Belonging withAnotherId(NodeConfig config, DataDirectory data) {
     ClusterInfo cluster = ClusterSearch.ofMember(config, secret).join();
     Belonging other =
@@ -176,8 +180,9 @@ public record Belonging(
   }
 
   /**
- * Gives a copied data directory the new cluster ID, if one is configured for the copy. It also forgets the addresses of the original nodes, so that the copy cannot contact them.
- */
+   * Gives a copied data directory the new cluster ID, if one is configured for the copy. It also
+   * forgets the addresses of the original nodes, so that the copy cannot contact them.
+   */
   private static LogDirectory.Meta copied(
       NodeConfig config, DataDirectory data, LogDirectory.Meta owner) {
     Optional<String> copy = config.cluster().copy().map(Uuid::toString);
@@ -248,8 +253,9 @@ public record Belonging(
   }
 
   /**
- * Stores the secret, unless it is configured. A configured secret may be changed, on all nodes at once.
- */
+   * Stores the secret, unless it is configured. A configured secret may be changed, on all nodes at
+   * once.
+   */
   private static ClusterSecret keep(
       NodeConfig config, DataDirectory data, String secret, Uuid clusterId) {
     Optional<String> configured = config.cluster().secret();
@@ -264,9 +270,7 @@ public record Belonging(
     }
   }
 
-  /**
- * Loads the secret. All nodes of a cluster that predates secrets use the cluster ID instead.
- */
+  /** Loads the secret. All nodes of a cluster that predates secrets use the cluster ID instead. */
   private static ClusterSecret ownedSecret(NodeConfig config, DataDirectory data, Uuid clusterId) {
     try {
       Optional<String> kept = SecretFile.read(data.metadata());

@@ -28,7 +28,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Discovers the cluster through the configured join addresses, or bootstraps a new cluster together with the nodes at those addresses.
+ * Discovers the cluster through the configured join addresses, or bootstraps a new cluster together
+ * with the nodes at those addresses.
  */
 final class ClusterSearch {
 
@@ -38,16 +39,15 @@ final class ClusterSearch {
 
   private static final int ASK_TIMEOUT_MS = 2_000;
 
-  /**
- * This timeout is long, because the token is consumed even if the response arrives too late.
- */
+  /** This timeout is long, because the token is consumed even if the response arrives too late. */
   private static final int ENTER_TIMEOUT_MS = 15_000;
 
   private static final Duration ASK_INTERVAL = Duration.ofMillis(200);
 
   /**
- * For this long, the node only searches for an existing cluster. Most nodes have a cluster to join that is running or starting, and it should not be delayed.
- */
+   * For this long, the node only searches for an existing cluster. Most nodes have a cluster to
+   * join that is running or starting, and it should not be delayed.
+   */
   private static final Duration NEWCOMERS_AFTER = Duration.ofSeconds(1);
 
   private static final Duration FIRST_PROGRESS = Duration.ofSeconds(2);
@@ -59,16 +59,12 @@ final class ClusterSearch {
   private final List<HostPort> names;
   private final long begunNanos = System.nanoTime();
 
-  /**
- * The state that this node reports to other nodes that are also searching for a cluster.
- */
+  /** The state that this node reports to other nodes that are also searching for a cluster. */
   private volatile Newcomer self = Newcomer.begin();
 
   private long nextReportNanos = begunNanos + FIRST_PROGRESS.toNanos();
 
-  /**
- * Creates a search for a node without data.
- */
+  /** Creates a search for a node without data. */
   ClusterSearch(NodeConfig config) {
     this(
         config,
@@ -76,9 +72,7 @@ final class ClusterSearch {
             config.security().betweenNodes(), SaslSettings.ofNewcomer(config)));
   }
 
-  /**
- * Creates a search for a node that already belongs to the cluster with this secret.
- */
+  /** Creates a search for a node that already belongs to the cluster with this secret. */
   static ClusterSearch ofMember(NodeConfig config, ClusterSecret secret) {
     // In an unsecured cluster, connect without the secret, so that a different cluster reports its
     // ID.
@@ -94,9 +88,7 @@ final class ClusterSearch {
     this.names = config.cluster().join().stream().distinct().toList();
   }
 
-  /**
- * Queries each join address once, and returns the first response.
- */
+  /** Queries each join address once, and returns the first response. */
   Optional<ClusterInfo> askOnce(int timeoutMs) {
     for (HostPort name : names) {
       try {
@@ -108,24 +100,25 @@ final class ClusterSearch {
     return Optional.empty();
   }
 
-  /**
- * Queries the join addresses until one responds.
- */
+  /** Queries the join addresses until one responds. */
   ClusterInfo join() {
     while (true) {
       Optional<ClusterInfo> cluster = askOnce(ASK_TIMEOUT_MS);
       if (cluster.isPresent()) {
         return cluster.get();
       }
-      report("none of these nodes responds: each address must be the Kafka listener of a running node");
+      report(
+          "none of these nodes responds: each address must be the Kafka listener of a running"
+              + " node");
       pause();
     }
   }
 
   /**
- * Joins a secured cluster, retrying until a node responds.
- * @throws StartupException if the cluster rejects this node
- */
+   * Joins a secured cluster, retrying until a node responds.
+   *
+   * @throws StartupException if the cluster rejects this node
+   */
   ClusterInfo enter(Entrance entrance) {
     while (true) {
       String obstacle = "";
@@ -142,9 +135,10 @@ final class ClusterSearch {
   }
 
   /**
- * Searches for the cluster of a node without data, without a timeout.
- * @return the cluster to join, or empty if this node must bootstrap it
- */
+   * Searches for the cluster of a node without data, without a timeout.
+   *
+   * @return the cluster to join, or empty if this node must bootstrap it
+   */
   Optional<ClusterInfo> joinOrFound() {
     if (names.isEmpty()) {
       return Optional.empty();
@@ -187,8 +181,9 @@ final class ClusterSearch {
   }
 
   /**
- * The temporary servers that respond to other candidates. There is one on each listener, because any of them may be a join address.
- */
+   * The temporary servers that respond to other candidates. There is one on each listener, because
+   * any of them may be a join address.
+   */
   private record Listening(List<PrivateServer> servers, ServerPlugins plugins)
       implements AutoCloseable {
     @Override

@@ -23,9 +23,7 @@ import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Map;
 
-/**
- * Joins a secured cluster with a join token that the cluster has issued.
- */
+/** Joins a secured cluster with a join token that the cluster has issued. */
 final class Entrance {
 
   private static final short VERSION = 0;
@@ -39,13 +37,17 @@ final class Entrance {
   }
 
   /**
- * Creates the client for a node without data.
- * @throws StartupException if no valid token is configured
- */
+   * Creates the client for a node without data.
+   *
+   * @throws StartupException if no valid token is configured
+   */
   static Entrance of(NodeConfig config) {
     if (!config.akka().hasPath(ClusterSettings.TOKEN)) {
       throw StartupException.wrongConfiguration(
-          "joining a secured cluster requires a token: create one with 'bin/milena token' on one of" + " its nodes, and start this node with MILENA_TOKEN=... in the environment. To bootstrap" + " a new cluster, start its first node without --join, or with --join none");
+          "joining a secured cluster requires a token: create one with 'bin/milena token' on one of"
+              + " its nodes, and start this node with MILENA_TOKEN=... in the environment. To"
+              + " bootstrap a new cluster, start its first node without --join, or with --join"
+              + " none");
     }
     try {
       return new Entrance(
@@ -58,11 +60,12 @@ final class Entrance {
   }
 
   /**
- * Redeems the token, and stores the cluster's CA.
- * @param name the Kafka listener of a node of the cluster
- * @throws IOException if that node does not respond; the caller may try another
- * @throws StartupException if the cluster rejects this node
- */
+   * Redeems the token, and stores the cluster's CA.
+   *
+   * @param name the Kafka listener of a node of the cluster
+   * @throws IOException if that node does not respond; the caller may try another
+   * @throws StartupException if the cluster rejects this node
+   */
   ClusterInfo enter(HostPort name, int timeoutMs) throws IOException {
     InetSocketAddress address = new InetSocketAddress(name.host(), name.port());
     X509Certificate authority = ShownCertificates.at(address, timeoutMs).getLast();

@@ -18,7 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Saves the identity and address options of a node's first start in {@code DIR/milena.conf}. {@code bin/milena} reads that file on every start, so the options need not be repeated. All other options apply to one start only.
+ * Saves the identity and address options of a node's first start in {@code DIR/milena.conf}. {@code
+ * bin/milena} reads that file on every start, so the options need not be repeated. All other
+ * options apply to one start only.
  */
 public final class FirstStart {
 
@@ -26,9 +28,7 @@ public final class FirstStart {
 
   private static final String FILE = "milena.conf";
 
-  /**
- * The settings that are saved if they are specified with {@code -o}.
- */
+  /** The settings that are saved if they are specified with {@code -o}. */
   private static final Set<String> KEPT =
       Set.of(
           "node.id",
@@ -55,10 +55,11 @@ public final class FirstStart {
   }
 
   /**
- * Determines what to save. Must be called before the node starts.
- * @param isSecured whether the listeners use TLS
- * @return empty if the node has run before, the file already exists, or there is nothing to save
- */
+   * Determines what to save. Must be called before the node starts.
+   *
+   * @param isSecured whether the listeners use TLS
+   * @return empty if the node has run before, the file already exists, or there is nothing to save
+   */
   public static Optional<FirstStart> of(StartOptions options, boolean isSecured) {
     Path file = options.dataDirectory().resolve(FILE);
     Map<String, String> settings =
@@ -95,9 +96,7 @@ public final class FirstStart {
     return settings;
   }
 
-  /**
- * Writes the file. Called when the node is ready.
- */
+  /** Writes the file. Called when the node is ready. */
   public void keep() {
     StringBuilder text = new StringBuilder();
     text.append("# This node's addresses, saved from its first start. You may edit this file. It")

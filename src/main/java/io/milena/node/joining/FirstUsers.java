@@ -22,7 +22,9 @@ import org.apache.kafka.common.security.scram.ScramCredential;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The initial users of a cluster, without which nobody could authenticate to create one. They are read as NAME=PASSWORD lines from the file in {@code milena.users.file}, and are created before the node serves requests. {@link FormattedUsers} adds those of {@code kafka-storage format}.
+ * The initial users of a cluster, without which nobody could authenticate to create one. They are
+ * read as NAME=PASSWORD lines from the file in {@code milena.users.file}, and are created before
+ * the node serves requests. {@link FormattedUsers} adds those of {@code kafka-storage format}.
  */
 public final class FirstUsers {
 
@@ -31,9 +33,11 @@ public final class FirstUsers {
   private FirstUsers() {}
 
   /**
- * Returns the initial users, with credentials for both SCRAM mechanisms. In a secured cluster they always include the administrator.
- * @throws StartupException if the file cannot be read
- */
+   * Returns the initial users, with credentials for both SCRAM mechanisms. In a secured cluster
+   * they always include the administrator.
+   *
+   * @throws StartupException if the file cannot be read
+   */
   public static List<ScramChange> of(NodeConfig config) {
     Properties passwords = new Properties();
     if (config.isSecured()) {

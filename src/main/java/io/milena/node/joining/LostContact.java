@@ -18,7 +18,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Queries other nodes about this node's status while it has no contact with the metadata leader. A node that was removed from the cluster may never be notified, because the others no longer send it anything over Akka remoting, not even the entry that fenced it. Their Kafka listeners still respond.
+ * Queries other nodes about this node's status while it has no contact with the metadata leader. A
+ * node that was removed from the cluster may never be notified, because the others no longer send
+ * it anything over Akka remoting, not even the entry that fenced it. Their Kafka listeners still
+ * respond.
  */
 public final class LostContact {
 
@@ -26,9 +29,7 @@ public final class LostContact {
 
   private static final int ASK_TIMEOUT_MS = 1_000;
 
-  /**
- * The check interval while contact is lost or about to be lost.
- */
+  /** The check interval while contact is lost or about to be lost. */
   private static final Duration LOOK_INTERVAL = Duration.ofMillis(200);
 
   private final ActorSystem<?> system;
@@ -62,12 +63,13 @@ public final class LostContact {
   }
 
   /**
- * Starts checking, until the actor system terminates.
- * @param client the client for inter-node requests
- * @param lostFor the time without contact after which it counts as lost
- * @param onLost called each time contact is lost; must not block
- * @param givenUp completed with the reason when another node reports that this one was removed
- */
+   * Starts checking, until the actor system terminates.
+   *
+   * @param client the client for inter-node requests
+   * @param lostFor the time without contact after which it counts as lost
+   * @param onLost called each time contact is lost; must not block
+   * @param givenUp completed with the reason when another node reports that this one was removed
+   */
   public static void watch(
       ActorSystem<?> system,
       MetadataMember metadata,
@@ -82,8 +84,9 @@ public final class LostContact {
   }
 
   /**
- * Schedules the next check for the earliest time at which contact can be lost, because wakeups dominate the CPU cost of an idle node.
- */
+   * Schedules the next check for the earliest time at which contact can be lost, because wakeups
+   * dominate the CPU cost of an idle node.
+   */
   private void lookLater() {
     Duration left = metadata.timeUntilCutOffFor(lostFor).plusMillis(1);
     Duration delay = left.compareTo(LOOK_INTERVAL) > 0 ? left : LOOK_INTERVAL;

@@ -8,20 +8,20 @@ import java.util.Set;
 import java.util.function.IntFunction;
 import java.util.function.Predicate;
 
-/**
- * Describes which voters a node is waiting for while the metadata quorum does not respond.
- */
+/** Describes which voters a node is waiting for while the metadata quorum does not respond. */
 final class MissingVoters {
 
   private MissingVoters() {}
 
   /**
- * Returns a human-readable description.
- * @param voters the last known voters of the metadata quorum; empty if this node has no metadata yet
- * @param self the ID of this node, which is running
- * @param known returns the last known address of a node
- * @param isInUse tests whether anything listens at an address
- */
+   * Returns a human-readable description.
+   *
+   * @param voters the last known voters of the metadata quorum; empty if this node has no metadata
+   *     yet
+   * @param self the ID of this node, which is running
+   * @param known returns the last known address of a node
+   * @param isInUse tests whether anything listens at an address
+   */
   static String describe(
       Set<Integer> voters,
       int self,

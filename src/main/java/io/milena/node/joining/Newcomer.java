@@ -14,11 +14,22 @@ import java.util.function.Predicate;
 import org.apache.kafka.common.Uuid;
 
 /**
- * The state that a node without a cluster reports to other such nodes, and the rule that decides which of them bootstraps the cluster.
- * <p>Nodes without data that are started with the same join addresses bootstrap a cluster together. All of them must be reachable and agree on the set of candidates. The one with the smallest token then bootstraps the cluster, and the others join it. A node with data does not respond as a candidate, and an address that does not respond may be such a node, so no node bootstraps while one is missing.
- * <p>Two candidates never both bootstrap, because their agreed group contains both of them and has only one smallest token. A token is valid for one process only, so a restarted node is not mistaken for the candidate that the others agreed on.
+ * The state that a node without a cluster reports to other such nodes, and the rule that decides
+ * which of them bootstraps the cluster.
+ *
+ * <p>Nodes without data that are started with the same join addresses bootstrap a cluster together.
+ * All of them must be reachable and agree on the set of candidates. The one with the smallest token
+ * then bootstraps the cluster, and the others join it. A node with data does not respond as a
+ * candidate, and an address that does not respond may be such a node, so no node bootstraps while
+ * one is missing.
+ *
+ * <p>Two candidates never both bootstrap, because their agreed group contains both of them and has
+ * only one smallest token. A token is valid for one process only, so a restarted node is not
+ * mistaken for the candidate that the others agreed on.
+ *
  * @param token identifies this process while it searches for a cluster
- * @param group the last observed tokens of all join addresses, plus this node's own; empty while one is missing
+ * @param group the last observed tokens of all join addresses, plus this node's own; empty while
+ *     one is missing
  */
 public record Newcomer(Uuid token, Set<Uuid> group) {
 
@@ -30,17 +41,17 @@ public record Newcomer(Uuid token, Set<Uuid> group) {
     group = Set.copyOf(group);
   }
 
-  /**
- * Returns the initial state, with a new token.
- */
+  /** Returns the initial state, with a new token. */
   static Newcomer begin() {
     return new Newcomer(Uuid.randomUuid(), Set.of());
   }
 
   /**
- * Returns this node's state after a round of requests.
- * @param answers the response from each join address, which may include this node's own; empty where no candidate responded
- */
+   * Returns this node's state after a round of requests.
+   *
+   * @param answers the response from each join address, which may include this node's own; empty
+   *     where no candidate responded
+   */
   public Newcomer after(Collection<Optional<Newcomer>> answers) {
     Set<Uuid> found = new HashSet<>();
     answers.forEach(answer -> answer.ifPresent(newcomer -> found.add(newcomer.token)));
@@ -51,9 +62,11 @@ public record Newcomer(Uuid token, Set<Uuid> group) {
   }
 
   /**
- * Returns whether this node bootstraps the cluster. It must only be called after this state has been published to the other nodes.
- * @param answers the responses that were passed to {@link #after}
- */
+   * Returns whether this node bootstraps the cluster. It must only be called after this state has
+   * been published to the other nodes.
+   *
+   * @param answers the responses that were passed to {@link #after}
+   */
   public boolean founds(Collection<Optional<Newcomer>> answers) {
     // A node whose only join address is its own may be a member that has lost its disk.
     return group.size() > 1
@@ -66,16 +79,18 @@ public record Newcomer(Uuid token, Set<Uuid> group) {
   }
 
   /**
- * Returns a human-readable description of what prevents the bootstrap, and of the remedy.
- * @param answers the responses that were passed to {@link #after}, by address
- */
+   * Returns a human-readable description of what prevents the bootstrap, and of the remedy.
+   *
+   * @param answers the responses that were passed to {@link #after}, by address
+   */
   String obstacle(Map<String, Optional<Newcomer>> answers) {
     List<String> silent = names(answers, answer -> answer.isEmpty());
     if (!silent.isEmpty()) {
       return "no response yet from " + String.join(", ", silent) + ": Milena must be running there";
     }
     if (group.size() == 1) {
-      return "that is only this node: list the other nodes too, or bootstrap a single-node cluster with" + " --join none";
+      return "that is only this node: list the other nodes too, or bootstrap a single-node cluster"
+                 + " with --join none";
     }
     if (group.isEmpty()) {
       return "some of these addresses lead to the same node: list each node once";
@@ -84,7 +99,8 @@ public record Newcomer(Uuid token, Set<Uuid> group) {
     return different.isEmpty()
         ? "all nodes are reachable, and one of them is bootstrapping the cluster"
         : String.join(", ", different)
-            + " has different join addresses, or has not reached all of them: give all nodes" + " the same join addresses";
+            + " has different join addresses, or has not reached all of them: give all nodes"
+            + " the same join addresses";
   }
 
   private static List<String> names(
@@ -96,8 +112,9 @@ public record Newcomer(Uuid token, Set<Uuid> group) {
   }
 
   /**
- * Encodes version 0 of the response: the token, followed by the group (two int64 values per token).
- */
+   * Encodes version 0 of the response: the token, followed by the group (two int64 values per
+   * token).
+   */
   byte[] encode() {
     ByteBuffer bytes = ByteBuffer.allocate(UUID_BYTES * (1 + group.size()));
     put(bytes, token);
@@ -110,9 +127,10 @@ public record Newcomer(Uuid token, Set<Uuid> group) {
   }
 
   /**
- * Decodes the result of {@link #encode}.
- * @throws IOException if the bytes are malformed
- */
+   * Decodes the result of {@link #encode}.
+   *
+   * @throws IOException if the bytes are malformed
+   */
   static Newcomer decode(ByteBuffer body) throws IOException {
     try {
       Uuid token = new Uuid(body.getLong(), body.getLong());

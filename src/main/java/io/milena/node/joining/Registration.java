@@ -33,7 +33,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Registers an incarnation of a node with the metadata quorum. The node is fenced when it registers, and is unfenced once it can lead partitions. Both steps wait for the quorum without a timeout. Only the thread that starts the node may use this class, except for {@link #nodeEpoch()}.
+ * Registers an incarnation of a node with the metadata quorum. The node is fenced when it
+ * registers, and is unfenced once it can lead partitions. Both steps wait for the quorum without a
+ * timeout. Only the thread that starts the node may use this class, except for {@link
+ * #nodeEpoch()}.
  */
 public final class Registration {
 
@@ -53,10 +56,11 @@ public final class Registration {
   private volatile long nodeEpoch = UNKNOWN_NODE_EPOCH;
 
   /**
- * @param staticConfig the node's static configuration, under Kafka's names
- * @param disksFailed completes with a human-readable reason if the node's storage fails, which aborts the wait
- * @param starting receives progress reports
- */
+   * @param staticConfig the node's static configuration, under Kafka's names
+   * @param disksFailed completes with a human-readable reason if the node's storage fails, which
+   *     aborts the wait
+   * @param starting receives progress reports
+   */
   public Registration(
       MetadataMember member,
       Belonging belonging,
@@ -74,20 +78,23 @@ public final class Registration {
   }
 
   /**
- * Returns the epoch of this incarnation, which fences commands from earlier ones, or -1 before it is registered.
- */
+   * Returns the epoch of this incarnation, which fences commands from earlier ones, or -1 before it
+   * is registered.
+   */
   public long nodeEpoch() {
     return nodeEpoch;
   }
 
   /**
- * Registers the node.
- * @param endpoints the advertised listeners
- * @param clusterAddress the address at which other nodes reach its actor system
- * @param mayHaveLostRecords whether its logs may have lost records that were written but not flushed
- * @throws NodeIdTakenException if another node has its ID
- * @throws StartupException if the quorum rejects it, or if the wait is aborted
- */
+   * Registers the node.
+   *
+   * @param endpoints the advertised listeners
+   * @param clusterAddress the address at which other nodes reach its actor system
+   * @param mayHaveLostRecords whether its logs may have lost records that were written but not
+   *     flushed
+   * @throws NodeIdTakenException if another node has its ID
+   * @throws StartupException if the quorum rejects it, or if the wait is aborted
+   */
   public void register(
       List<NodeImage.Endpoint> endpoints,
       NodeImage.ClusterAddress clusterAddress,
@@ -146,10 +153,11 @@ public final class Registration {
   }
 
   /**
- * Creates the initial users if the cluster has none.
- * @param users called only in that case, because deriving credentials is slow
- * @throws StartupException see {@link #register}
- */
+   * Creates the initial users if the cluster has none.
+   *
+   * @param users called only in that case, because deriving credentials is slow
+   * @throws StartupException see {@link #register}
+   */
   public void addUsers(Supplier<List<ScramChange>> users) {
     if (!metadata.image().security().scramCredentials().isEmpty()) {
       return;
@@ -164,9 +172,10 @@ public final class Registration {
   }
 
   /**
- * Unfences the node, so that it can lead partitions and is advertised to clients.
- * @throws StartupException see {@link #register}
- */
+   * Unfences the node, so that it can lead partitions and is advertised to clients.
+   *
+   * @throws StartupException see {@link #register}
+   */
   public void unfence() {
     MetadataReply.Done reply =
         submitUntilDecided(new MetadataCommand.UnfenceNode(self.nodeId(), nodeEpoch));
@@ -174,8 +183,9 @@ public final class Registration {
   }
 
   /**
- * Submits a command and retries without a timeout, because a majority of the voters may not be running yet.
- */
+   * Submits a command and retries without a timeout, because a majority of the voters may not be
+   * running yet.
+   */
   private <R extends MetadataReply> R submitUntilDecided(MetadataCommand<R> command) {
     CompletableFuture<R> reply = metadata.submit(command).toCompletableFuture();
     Duration patience = FIRST_PROGRESS;
@@ -195,15 +205,17 @@ public final class Registration {
         reportWaiting();
       } catch (ExecutionException undecided) {
         reportWaiting();
-        LOG.debug("The metadata quorum did not decide the command: {}", String.valueOf(undecided.getCause()));
+        LOG.debug(
+            "The metadata quorum did not decide the command: {}",
+            String.valueOf(undecided.getCause()));
         reply = metadata.submit(command).toCompletableFuture();
       }
     }
   }
 
   /**
- * Reports what the node is waiting for. It does so asynchronously, to avoid delaying the reply.
- */
+   * Reports what the node is waiting for. It does so asynchronously, to avoid delaying the reply.
+   */
   private void reportWaiting() {
     var _ =
         member
@@ -240,19 +252,27 @@ public final class Registration {
   private void refuse(Errors error, String message, String what) {
     if (error != Errors.NONE) {
       throw new StartupException(
-          "the metadata quorum rejected the request to " + what + " node " + self.nodeId() + ": " + message);
+          "the metadata quorum rejected the request to "
+              + what
+              + " node "
+              + self.nodeId()
+              + ": "
+              + message);
     }
   }
 
   /**
- * Warns if this node's value of a cluster-wide setting is ignored. The first node's value applies until it is changed dynamically.
- */
+   * Warns if this node's value of a cluster-wide setting is ignored. The first node's value applies
+   * until it is changed dynamically.
+   */
   private void warnOfIgnored(String setting, MetadataImage image) {
     String own = staticConfig.get(setting);
     String valid = EffectiveConfigs.effectiveNodeValue(image, staticConfig, setting);
     if (own != null && !own.trim().equals(valid)) {
       LOG.warn(
-          "{} is {} in this node's settings, but the cluster-wide value {} applies. Change it" + " for all nodes with kafka-configs --alter --entity-type brokers --entity-default" + " --add-config {}={}",
+          "{} is {} in this node's settings, but the cluster-wide value {} applies. Change it"
+              + " for all nodes with kafka-configs --alter --entity-type brokers --entity-default"
+              + " --add-config {}={}",
           setting,
           own,
           valid,

@@ -22,8 +22,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets a starting node and its peers rediscover each other, even if all their stored addresses are wrong, as after a restore on other machines. The node exchanges its ID and address with the nodes at its join addresses and at the listeners it knew before. Raft can then reach the peers, and subsequent registrations correct the metadata.
- * <p>A node that is still running at its known address is never replaced by another process that claims its ID, which would be a copy of its data directory.
+ * Lets a starting node and its peers rediscover each other, even if all their stored addresses are
+ * wrong, as after a restore on other machines. The node exchanges its ID and address with the nodes
+ * at its join addresses and at the listeners it knew before. Raft can then reach the peers, and
+ * subsequent registrations correct the metadata.
+ *
+ * <p>A node that is still running at its known address is never replaced by another process that
+ * claims its ID, which would be a copy of its data directory.
  */
 public final class RollCall implements AutoCloseable {
 
@@ -37,29 +42,23 @@ public final class RollCall implements AutoCloseable {
   private final MetadataMember member;
   private final PrivateClient client;
 
-  /**
- * Tests whether the node with a given ID responds at an address. May block.
- */
+  /** Tests whether the node with a given ID responds at an address. May block. */
   private final BiPredicate<ClusterAddress, Integer> runsAt;
 
-  /**
- * The addresses with a request in flight, and the IDs of nodes that are being verified.
- */
+  /** The addresses with a request in flight, and the IDs of nodes that are being verified. */
   private final Set<Object> underWay = ConcurrentHashMap.newKeySet();
 
-  /**
- * The duplicate nodes that have already been logged.
- */
+  /** The duplicate nodes that have already been logged. */
   private final Set<Whereabouts> copies = ConcurrentHashMap.newKeySet();
 
   private volatile boolean closed;
 
   /**
- * @param names the configured join addresses, which are Kafka listeners
- * @param member is notified of the addresses of other nodes
- * @param client the client for inter-node requests
- * @param runsAt tests whether the node with a given ID responds at an address; may block
- */
+   * @param names the configured join addresses, which are Kafka listeners
+   * @param member is notified of the addresses of other nodes
+   * @param client the client for inter-node requests
+   * @param runsAt tests whether the node with a given ID responds at an address; may block
+   */
   public RollCall(
       Whereabouts self,
       List<HostPort> names,
@@ -73,9 +72,7 @@ public final class RollCall implements AutoCloseable {
     this.runsAt = runsAt;
   }
 
-  /**
- * Starts sending requests, until this object is closed.
- */
+  /** Starts sending requests, until this object is closed. */
   public void begin() {
     Thread.ofVirtual()
         .name("milena-roll-call")
@@ -115,8 +112,10 @@ public final class RollCall implements AutoCloseable {
   }
 
   /**
- * Returns the response to a peer's request, without blocking. This node's address is only disclosed if the peer is at the address that this node has for it, which may take another request. A copy of the cluster must not find the nodes of the original.
- */
+   * Returns the response to a peer's request, without blocking. This node's address is only
+   * disclosed if the peer is at the address that this node has for it, which may take another
+   * request. A copy of the cluster must not find the nodes of the original.
+   */
   public Whereabouts answer(Whereabouts asker) {
     note(asker);
     return isBelieved(asker)
@@ -142,7 +141,8 @@ public final class RollCall implements AutoCloseable {
           if (known.isPresent() && runsAt.test(known.get(), other.nodeId())) {
             if (copies.add(other)) {
               LOG.warn(
-                  "Node {} is running at {}. Ignoring another process at {} that claims to be that" + " node and has a copy of its data directory",
+                  "Node {} is running at {}. Ignoring another process at {} that claims to be that"
+                      + " node and has a copy of its data directory",
                   other.nodeId(),
                   known.get(),
                   other.address());
@@ -158,8 +158,8 @@ public final class RollCall implements AutoCloseable {
   }
 
   /**
- * Runs a task unless one with the same key is still running, which bounds the number of threads.
- */
+   * Runs a task unless one with the same key is still running, which bounds the number of threads.
+   */
   private void once(Object what, Runnable task) {
     if (underWay.add(what)) {
       Thread.ofVirtual()
@@ -184,9 +184,7 @@ public final class RollCall implements AutoCloseable {
     }
   }
 
-  /**
- * Stops sending requests, once the node is registered. It still responds to its peers.
- */
+  /** Stops sending requests, once the node is registered. It still responds to its peers. */
   @Override
   public void close() {
     closed = true;

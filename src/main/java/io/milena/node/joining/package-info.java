@@ -1,5 +1,6 @@
 /**
- * Lets a node discover or bootstrap its cluster, register with it, and detect that it has been removed from it.
+ * Lets a node discover or bootstrap its cluster, register with it, and detect that it has been
+ * removed from it.
  */
 @NullMarked
 package io.milena.node.joining;

@@ -70,14 +70,17 @@ public final class AuthorizerSettings {
       return AclRules.superUsers(setting);
     } catch (IllegalArgumentException wrong) {
       throw StartupException.wrongConfiguration(
-          "super.users: " + wrong.getMessage() + "; separate multiple principals with semicolons", wrong);
+          "super.users: " + wrong.getMessage() + "; separate multiple principals with semicolons",
+          wrong);
     }
   }
 
   /**
- * Returns the settings of delegation tokens.
- * @param otherwise the key to use if {@code delegation.token.secret.key} is not set; empty to disable tokens
- */
+   * Returns the settings of delegation tokens.
+   *
+   * @param otherwise the key to use if {@code delegation.token.secret.key} is not set; empty to
+   *     disable tokens
+   */
   public static TokenHandlers.Settings tokens(Map<String, String> values, String otherwise) {
     String key = values.getOrDefault("delegation.token.secret.key", "");
     return new TokenHandlers.Settings(

@@ -6,7 +6,9 @@ import java.time.Duration;
 
 /**
  * The settings of load-based leader balancing ({@code milena.balance}).
- * @param load {@code milena.balance.load}: whether leaders are moved according to load. The value on the live node with the lowest ID applies
+ *
+ * @param load {@code milena.balance.load}: whether leaders are moved according to load. The value
+ *     on the live node with the lowest ID applies
  * @param interval {@code milena.balance.interval}: how often nodes measure and report their load
  */
 record BalanceSettings(boolean load, Duration interval) {
@@ -15,9 +17,10 @@ record BalanceSettings(boolean load, Duration interval) {
   private static final Duration INTERVAL_MAX = Duration.ofHours(1);
 
   /**
- * Reads the settings.
- * @throws StartupException if a value is invalid
- */
+   * Reads the settings.
+   *
+   * @throws StartupException if a value is invalid
+   */
   static BalanceSettings of(Config merged) {
     return new BalanceSettings(load(merged), interval(merged));
   }

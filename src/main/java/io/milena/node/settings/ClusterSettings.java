@@ -11,12 +11,16 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 
 /**
- * The cluster membership settings of a node, from {@code milena.cluster}, {@code milena.metadata} and {@code milena.balance}.
+ * The cluster membership settings of a node, from {@code milena.cluster}, {@code milena.metadata}
+ * and {@code milena.balance}.
+ *
  * @param address the address advertised to other nodes; port 0 selects a free port
  * @param bindHost the interface to listen on for other nodes; empty for all interfaces
- * @param join the Kafka listeners through which a node without data discovers or bootstraps its cluster; empty for a node that bootstraps a cluster alone
+ * @param join the Kafka listeners through which a node without data discovers or bootstraps its
+ *     cluster; empty for a node that bootstraps a cluster alone
  * @param copy the new cluster ID, if this cluster was copied from another's directories
- * @param secret the secret with which nodes authenticate each other, and which joining nodes must have too; empty to generate one, which is then sent to joining nodes
+ * @param secret the secret with which nodes authenticate each other, and which joining nodes must
+ *     have too; empty to generate one, which is then sent to joining nodes
  * @param voters the target number of voters in the metadata quorum
  * @param silenceTimeout the time without contact after which the metadata leader fences a node
  * @param balance the settings of load-based leader balancing
@@ -32,52 +36,44 @@ public record ClusterSettings(
     BalanceSettings balance) {
 
   /**
- * The default cluster port is the port of the inter-node Kafka listener plus this offset; see {@link #defaultPort}.
- */
+   * The default cluster port is the port of the inter-node Kafka listener plus this offset; see
+   * {@link #defaultPort}.
+   */
   public static final int PORT_OFFSET = 10_000;
 
-  /**
- * The setting that gives a copied cluster its new ID.
- */
+  /** The setting that gives a copied cluster its new ID. */
   public static final String COPY = "milena.cluster.copy";
 
-  /**
- * The setting for a cluster secret that is not sent to joining nodes.
- */
+  /** The setting for a cluster secret that is not sent to joining nodes. */
   public static final String SECRET = "milena.cluster.secret";
 
-  /**
- * The setting for the token with which a new node joins a secured cluster.
- */
+  /** The setting for the token with which a new node joins a secured cluster. */
   public static final String TOKEN = "milena.cluster.token";
 
   /**
- * The members of an idle metadata quorum exchange heartbeats every 0.4 s, and some may be late.
- */
+   * The members of an idle metadata quorum exchange heartbeats every 0.4 s, and some may be late.
+   */
   private static final Duration SILENCE_TIMEOUT_MIN = Duration.ofSeconds(1);
 
-  /**
- * A value for the join addresses that makes a new node bootstrap a cluster immediately.
- */
+  /** A value for the join addresses that makes a new node bootstrap a cluster immediately. */
   public static final String JOIN_NONE = "none";
 
   public ClusterSettings {
     join = List.copyOf(join);
   }
 
-  /**
- * Returns a copy with the port that was actually bound.
- */
+  /** Returns a copy with the port that was actually bound. */
   ClusterSettings at(int port) {
     return new ClusterSettings(
         address.withPort(port), bindHost, join, copy, secret, voters, silenceTimeout, balance);
   }
 
   /**
- * Reads the settings.
- * @param merged the configuration, including the defaults
- * @throws StartupException if a value is invalid
- */
+   * Reads the settings.
+   *
+   * @param merged the configuration, including the defaults
+   * @throws StartupException if a value is invalid
+   */
   static ClusterSettings of(StartOptions options, Config merged, ListenerSettings listeners) {
     KafkaListener kafka = listeners.betweenNodes();
     String bindHost = kafka.bind().host();
@@ -107,9 +103,7 @@ public record ClusterSettings(
         BalanceSettings.of(merged));
   }
 
-  /**
- * Returns the default cluster port for a Kafka port.
- */
+  /** Returns the default cluster port for a Kafka port. */
   public static int defaultPort(int kafkaPort) {
     if (kafkaPort == 0) {
       return 0;
@@ -118,8 +112,9 @@ public record ClusterSettings(
   }
 
   /**
- * Skips the ports of Kafka listeners, because it is common to have listeners on both 9092 and 19092.
- */
+   * Skips the ports of Kafka listeners, because it is common to have listeners on both 9092 and
+   * 19092.
+   */
   private static int freeOfListeners(int port, ListenerSettings listeners) {
     Set<Integer> taken =
         listeners.all().stream().map(each -> each.bind().port()).collect(Collectors.toSet());
@@ -158,9 +153,7 @@ public record ClusterSettings(
     }
   }
 
-  /**
- * Reads an integer from 0 to {@code max}.
- */
+  /** Reads an integer from 0 to {@code max}. */
   static int whole(Config merged, String setting, int max) {
     try {
       int value = merged.getInt(setting);

@@ -7,15 +7,18 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.network.ListenerName;
 
 /**
- * Derives join addresses from Kafka's settings. If every node is also a controller, they are the controller listeners in {@code controller.quorum.voters} or {@code controller.quorum.bootstrap.servers}.
+ * Derives join addresses from Kafka's settings. If every node is also a controller, they are the
+ * controller listeners in {@code controller.quorum.voters} or {@code
+ * controller.quorum.bootstrap.servers}.
  */
 final class ControllerQuorum {
 
   private ControllerQuorum() {}
 
   /**
- * Returns the {@code HOST:PORT} of every controller. The list is empty if there is only one, or if this node is not a controller.
- */
+   * Returns the {@code HOST:PORT} of every controller. The list is empty if there is only one, or
+   * if this node is not a controller.
+   */
   static List<String> names(Map<String, String> kafka) {
     if (!kafka.getOrDefault("process.roles", "controller").contains("controller")) {
       return List.of();

@@ -12,7 +12,9 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Determines the data directory of a node that is started with a {@code server.properties} file. It is Kafka's metadata directory: {@code metadata.log.dir} or, by default, the first of {@code log.dirs}. {@code bin/milena} needs it before it starts the node.
+ * Determines the data directory of a node that is started with a {@code server.properties} file. It
+ * is Kafka's metadata directory: {@code metadata.log.dir} or, by default, the first of {@code
+ * log.dirs}. {@code bin/milena} needs it before it starts the node.
  */
 public final class DataLocation {
 
@@ -123,9 +125,7 @@ public final class DataLocation {
         .or(() -> candidates.stream().findFirst());
   }
 
-  /**
- * Returns {@code log.dirs}, or else {@code log.dir}. The list is empty if neither is set.
- */
+  /** Returns {@code log.dirs}, or else {@code log.dir}. The list is empty if neither is set. */
   static List<Path> directories(Map<String, String> kafka) {
     String directories = kafka.getOrDefault("log.dirs", kafka.getOrDefault("log.dir", ""));
     return Stream.of(directories.split(","))
@@ -135,9 +135,7 @@ public final class DataLocation {
         .toList();
   }
 
-  /**
- * Returns whether two paths refer to the same directory, which need not exist.
- */
+  /** Returns whether two paths refer to the same directory, which need not exist. */
   static boolean isSame(Path one, Path other) {
     try {
       return (Files.exists(one) && Files.exists(other))

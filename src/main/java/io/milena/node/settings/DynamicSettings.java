@@ -16,16 +16,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Applies dynamic configuration changes for this node or for all nodes (KIP-226) to the components that received their settings at construction. It does not cover components that read settings from the metadata image on demand, or logs, which are updated with their topic's configuration.
+ * Applies dynamic configuration changes for this node or for all nodes (KIP-226) to the components
+ * that received their settings at construction. It does not cover components that read settings
+ * from the metadata image on demand, or logs, which are updated with their topic's configuration.
  */
 public final class DynamicSettings implements MetadataService.MetadataListener {
 
   private static final Logger LOG = LoggerFactory.getLogger(DynamicSettings.class);
 
   /**
- * The callbacks that reconfigure the components.
- * @param security receives all explicitly set values, under Kafka's names; blocks on file I/O
- */
+   * The callbacks that reconfigure the components.
+   *
+   * @param security receives all explicitly set values, under Kafka's names; blocks on file I/O
+   */
   public record Parts(
       Consumer<CleanerSettings> cleaner,
       IntConsumer recoveryThreads,
@@ -40,9 +43,10 @@ public final class DynamicSettings implements MetadataService.MetadataListener {
   private volatile Map<String, String> values;
 
   /**
- * @param staticConfig the configuration that the components were created with, under Kafka's names and including {@code node.id}
- * @param io runs host name lookups, which may be slow
- */
+   * @param staticConfig the configuration that the components were created with, under Kafka's
+   *     names and including {@code node.id}
+   * @param io runs host name lookups, which may be slow
+   */
   public DynamicSettings(Map<String, String> staticConfig, Parts parts, Executor io) {
     this.staticConfig = Map.copyOf(staticConfig);
     this.parts = parts;
@@ -74,8 +78,9 @@ public final class DynamicSettings implements MetadataService.MetadataListener {
   }
 
   /**
- * Applies the latest connection limits. It is synchronized, so that a slow lookup cannot overwrite newer values.
- */
+   * Applies the latest connection limits. It is synchronized, so that a slow lookup cannot
+   * overwrite newer values.
+   */
   private synchronized void limitConnections() {
     parts.connections().accept(NodeSettings.connections(values));
   }

@@ -5,16 +5,18 @@ import java.net.UnknownHostException;
 
 /**
  * A host and port to listen on or to connect to.
+ *
  * @param host a host name or IP address (IPv6 without brackets); empty for all interfaces
  * @param port the port; 0 selects a free one
  */
 public record HostPort(String host, int port) {
 
   /**
- * Parses {@code HOST:PORT}.
- * @param setting the name of the setting, for error messages
- * @throws StartupException if the value is malformed
- */
+   * Parses {@code HOST:PORT}.
+   *
+   * @param setting the name of the setting, for error messages
+   * @throws StartupException if the value is malformed
+   */
   public static HostPort parse(String setting, String value) {
     int colon = value.lastIndexOf(':');
     try {
@@ -34,16 +36,15 @@ public record HostPort(String host, int port) {
     }
   }
 
-  /**
- * Returns whether this is a wildcard address.
- */
+  /** Returns whether this is a wildcard address. */
   public boolean isEveryInterface() {
     return host.isEmpty() || host.equals("0.0.0.0") || host.equals("::");
   }
 
   /**
- * Returns the address that others connect to. A wildcard address is replaced by the machine's host name.
- */
+   * Returns the address that others connect to. A wildcard address is replaced by the machine's
+   * host name.
+   */
   public HostPort reached() {
     return isEveryInterface() ? new HostPort(nameOfMachine(), port) : this;
   }
@@ -56,9 +57,7 @@ public record HostPort(String host, int port) {
     }
   }
 
-  /**
- * Returns a copy with another port.
- */
+  /** Returns a copy with another port. */
   public HostPort withPort(int other) {
     return new HostPort(host, other);
   }

@@ -25,17 +25,16 @@ public final class HttpPortSettings {
   private static final String PREFIX = "milena.http-port.";
   private static final String ADVERTISED = PREFIX + "advertised";
 
-  /**
- * Matches an origin as browsers send it. A page loaded from a file has the origin "null".
- */
+  /** Matches an origin as browsers send it. A page loaded from a file has the origin "null". */
   private static final Pattern ORIGIN = Pattern.compile("\\*|null|[a-z][a-z0-9+.-]*://[^/,\\s]+");
 
   private HttpPortSettings() {}
 
   /**
- * Reads the settings.
- * @throws StartupException if a value is invalid
- */
+   * Reads the settings.
+   *
+   * @throws StartupException if a value is invalid
+   */
   public static HttpSettings of(NodeConfig config) {
     Config akka = config.akka();
     return new HttpSettings(
@@ -68,9 +67,10 @@ public final class HttpPortSettings {
   }
 
   /**
- * Returns the advertised {@code HOST:PORT}, if one is configured.
- * @throws StartupException if it is malformed
- */
+   * Returns the advertised {@code HOST:PORT}, if one is configured.
+   *
+   * @throws StartupException if it is malformed
+   */
   public static Optional<String> advertised(NodeConfig config) {
     Optional<String> address =
         Optional.of(config.akka().getString(ADVERTISED)).filter(text -> !text.isEmpty());
@@ -80,9 +80,7 @@ public final class HttpPortSettings {
     return address;
   }
 
-  /**
- * Returns the first address to try if none is configured.
- */
+  /** Returns the first address to try if none is configured. */
   static HostPort automatic(Config akka) {
     return new HostPort(
         "127.0.0.1",
@@ -127,9 +125,7 @@ public final class HttpPortSettings {
     throw StartupException.wrongConfiguration(setting + " is " + text + ": " + remedy);
   }
 
-  /**
- * Reads a comma-separated string or a list. A list from the command line arrives as a string.
- */
+  /** Reads a comma-separated string or a list. A list from the command line arrives as a string. */
   private static Set<String> words(Config config, String setting) {
     List<String> texts;
     if (config.getValue(setting).valueType() != ConfigValueType.STRING) {

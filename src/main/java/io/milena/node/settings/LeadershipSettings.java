@@ -4,16 +4,16 @@ import io.milena.cluster.LoadBalancer;
 import io.milena.metadata.placement.LeaderBalance;
 import java.time.Duration;
 
-/**
- * Reads the settings for automatic leader balancing from the node's configuration.
- */
+/** Reads the settings for automatic leader balancing from the node's configuration. */
 public final class LeadershipSettings {
 
   private LeadershipSettings() {}
 
   /**
- * Returns the settings for preferred leader election. By default, leadership returns as soon as the preferred node has warmed up, whereas Kafka checks every five minutes and tolerates an imbalance of 10%.
- */
+   * Returns the settings for preferred leader election. By default, leadership returns as soon as
+   * the preferred node has warmed up, whereas Kafka checks every five minutes and tolerates an
+   * imbalance of 10%.
+   */
   public static LeaderBalance.Settings preferred(NodeConfig config) {
     return new LeaderBalance.Settings(
         Boolean.parseBoolean(config.kafka("auto.leader.rebalance.enable", "true").trim()),
@@ -23,8 +23,9 @@ public final class LeadershipSettings {
   }
 
   /**
- * Returns the settings for load-based balancing. Disabling {@code auto.leader.rebalance.enable} disables it too.
- */
+   * Returns the settings for load-based balancing. Disabling {@code auto.leader.rebalance.enable}
+   * disables it too.
+   */
   public static LoadBalancer.Settings byLoad(NodeConfig config) {
     BalanceSettings balance = config.cluster().balance();
     return new LoadBalancer.Settings(

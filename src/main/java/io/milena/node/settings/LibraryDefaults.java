@@ -13,8 +13,14 @@ import java.util.Enumeration;
 import java.util.List;
 
 /**
- * The class loader through which the node's configuration and Akka load the libraries' default settings. Each library has its own {@code reference.conf}. Finding and reading those twenty files opens every jar, which takes a tenth of the startup time. The build therefore merges them into one file, which this class loader returns instead. In a build without Maven that file is missing, and the individual files are used.
- * <p>It also hides the jars' manifests. Akka reads all of them on every start to warn about mixed module versions, which the build already rules out.
+ * The class loader through which the node's configuration and Akka load the libraries' default
+ * settings. Each library has its own {@code reference.conf}. Finding and reading those twenty files
+ * opens every jar, which takes a tenth of the startup time. The build therefore merges them into
+ * one file, which this class loader returns instead. In a build without Maven that file is missing,
+ * and the individual files are used.
+ *
+ * <p>It also hides the jars' manifests. Akka reads all of them on every start to warn about mixed
+ * module versions, which the build already rules out.
  */
 public final class LibraryDefaults extends ClassLoader {
 
@@ -42,9 +48,10 @@ public final class LibraryDefaults extends ClassLoader {
   }
 
   /**
- * Writes the merged file. The build runs this method.
- * @param arguments the directory of the compiled classes
- */
+   * Writes the merged file. The build runs this method.
+   *
+   * @param arguments the directory of the compiled classes
+   */
   public static void main(String[] arguments) throws IOException {
     Config defaults =
         ConfigFactory.parseResources(EACH)

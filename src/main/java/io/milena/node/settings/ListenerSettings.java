@@ -14,7 +14,12 @@ import org.apache.kafka.common.security.auth.SecurityProtocol;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The Kafka listeners of a node, according to Kafka's settings and rules: {@code listeners}, {@code advertised.listeners}, {@code listener.security.protocol.map}, and {@code inter.broker.listener.name} or {@code security.inter.broker.protocol}. The listeners in {@code controller.listener.names} are omitted, because the metadata quorum has its own port, unless they serve as join addresses ({@link ControllerQuorum}).
+ * The Kafka listeners of a node, according to Kafka's settings and rules: {@code listeners}, {@code
+ * advertised.listeners}, {@code listener.security.protocol.map}, and {@code
+ * inter.broker.listener.name} or {@code security.inter.broker.protocol}. The listeners in {@code
+ * controller.listener.names} are omitted, because the metadata quorum has its own port, unless they
+ * serve as join addresses ({@link ControllerQuorum}).
+ *
  * @param all at least one listener, in the order of {@code listeners}
  * @param betweenNodes the inter-node listener
  * @param isChosen whether the inter-node listener was configured explicitly
@@ -22,9 +27,7 @@ import org.jspecify.annotations.Nullable;
 public record ListenerSettings(
     List<KafkaListener> all, KafkaListener betweenNodes, boolean isChosen) {
 
-  /**
- * The default port of the Kafka listener.
- */
+  /** The default port of the Kafka listener. */
   public static final int DEFAULT_PORT = 9092;
 
   static final String LISTENERS = "listeners";
@@ -39,11 +42,13 @@ public record ListenerSettings(
   }
 
   /**
- * Reads the settings.
- * @param kafka the settings under Kafka's names
- * @param address the value of {@code --kafka}, which replaces {@code listeners} with a single listener
- * @throws StartupException if the settings are inconsistent or unsupported
- */
+   * Reads the settings.
+   *
+   * @param kafka the settings under Kafka's names
+   * @param address the value of {@code --kafka}, which replaces {@code listeners} with a single
+   *     listener
+   * @throws StartupException if the settings are inconsistent or unsupported
+   */
   static ListenerSettings of(Map<String, String> kafka, Optional<String> address) {
     String listeners =
         address
@@ -99,9 +104,7 @@ public record ListenerSettings(
     }
   }
 
-  /**
- * Returns a copy with the ports that were actually bound, given by listener name.
- */
+  /** Returns a copy with the ports that were actually bound, given by listener name. */
   public ListenerSettings at(Map<String, Integer> ports) {
     List<KafkaListener> fixed =
         all.stream()
@@ -114,8 +117,10 @@ public record ListenerSettings(
   }
 
   /**
- * Returns the client listener: the first advertised one other than the inter-node listener, or else that one. Its addresses are given to clients that connect in another way, such as over HTTP.
- */
+   * Returns the client listener: the first advertised one other than the inter-node listener, or
+   * else that one. Its addresses are given to clients that connect in another way, such as over
+   * HTTP.
+   */
   public KafkaListener ofClients() {
     return all.stream()
         .filter(each -> each.advertised().isPresent() && !each.equals(betweenNodes))
@@ -123,9 +128,7 @@ public record ListenerSettings(
         .orElse(betweenNodes);
   }
 
-  /**
- * Returns the effective listener settings under Kafka's names.
- */
+  /** Returns the effective listener settings under Kafka's names. */
   Map<String, String> described() {
     return Map.of(
         LISTENERS,
@@ -156,9 +159,7 @@ public record ListenerSettings(
     return text.trim().toUpperCase(Locale.ROOT);
   }
 
-  /**
- * Parses {@code NAME://HOST:PORT,...}, preserving the order.
- */
+  /** Parses {@code NAME://HOST:PORT,...}, preserving the order. */
   private static Map<String, HostPort> addresses(String setting, String value) {
     Map<String, HostPort> addresses = new LinkedHashMap<>();
     for (String part : value.split(",", -1)) {
@@ -179,9 +180,7 @@ public record ListenerSettings(
     return addresses;
   }
 
-  /**
- * Rejects duplicate ports. As in Kafka, an IPv4 and an IPv6 address may share one.
- */
+  /** Rejects duplicate ports. As in Kafka, an IPv4 and an IPv6 address may share one. */
   private static void refuseSamePorts(Map<String, HostPort> bound) {
     Map<Integer, Map.Entry<String, HostPort>> byPort = new TreeMap<>();
     for (Map.Entry<String, HostPort> each : bound.entrySet()) {

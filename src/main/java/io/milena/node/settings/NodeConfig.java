@@ -12,11 +12,14 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * A node's configuration. Settings that Kafka also has use Kafka's names, at the top level of a HOCON file. Milena's own settings are under {@code milena}, and Akka's under {@code akka}.
+ * A node's configuration. Settings that Kafka also has use Kafka's names, at the top level of a
+ * HOCON file. Milena's own settings are under {@code milena}, and Akka's under {@code akka}.
+ *
  * @param dataDirectory the directory that stores the node's data
  * @param kafka the settings with Kafka's names, as strings
  * @param listeners the Kafka listeners
- * @param security the TLS configuration of the listeners, whose certificates are reloaded while the node runs
+ * @param security the TLS configuration of the listeners, whose certificates are reloaded while the
+ *     node runs
  * @param http the address of the HTTP listener; port -1 disables it
  * @param isHttpAutomatic whether that address is a default, so that another port may be used
  * @param cluster the cluster membership settings
@@ -33,24 +36,24 @@ public record NodeConfig(
     Config akka) {
 
   /**
- * The defaults of all Milena and Akka settings: Milena's values for Akka, with the libraries' defaults as a fallback.
- */
+   * The defaults of all Milena and Akka settings: Milena's values for Akka, with the libraries'
+   * defaults as a fallback.
+   */
   static final Config DEFAULTS =
       ConfigFactory.parseURL(requireNonNull(NodeConfig.class.getResource("/milena-akka.conf")))
           .withFallback(ConfigFactory.defaultReference(LibraryDefaults.INSTANCE));
 
-  /**
- * The prefix of an HTTP address that enables TLS.
- */
+  /** The prefix of an HTTP address that enables TLS. */
   private static final String HTTPS = "https://";
 
   private static final String AUTO = "auto";
 
   /**
- * Loads the configuration.
- * @param options the command line, which overrides the files
- * @throws StartupException if a file is missing or malformed, or if a value is invalid
- */
+   * Loads the configuration.
+   *
+   * @param options the command line, which overrides the files
+   * @throws StartupException if a file is missing or malformed, or if a value is invalid
+   */
   public static NodeConfig load(StartOptions options) {
     Sources sources = Sources.of(options, System.getenv());
     Config akka = sources.merged().withFallback(DEFAULTS).resolve();
@@ -87,9 +90,11 @@ public record NodeConfig(
   }
 
   /**
- * Returns a copy in which dynamically assigned ports are replaced by those that were actually bound.
- * @param bound the listeners with their actual ports
- */
+   * Returns a copy in which dynamically assigned ports are replaced by those that were actually
+   * bound.
+   *
+   * @param bound the listeners with their actual ports
+   */
   public NodeConfig at(ListenerSettings bound, NodeImage.ClusterAddress clusterAddress) {
     return new NodeConfig(
         dataDirectory,
@@ -103,8 +108,9 @@ public record NodeConfig(
   }
 
   /**
- * Returns whether {@code milena.secure} is set: clients authenticate over TLS and need ACLs, and nodes join with a token.
- */
+   * Returns whether {@code milena.secure} is set: clients authenticate over TLS and need ACLs, and
+   * nodes join with a token.
+   */
   public boolean isSecured() {
     return akka.getBoolean(SecuredDefaults.SECURE);
   }
@@ -114,16 +120,16 @@ public record NodeConfig(
     return ServerPlugins.on(akka.getString(ServerPlugins.PATH_CONFIG));
   }
 
-  /**
- * Returns a setting by its Kafka name, or the given default.
- */
+  /** Returns a setting by its Kafka name, or the given default. */
   public String kafka(String name, String otherwise) {
     return kafka.getOrDefault(name, otherwise);
   }
 
   /**
- * Returns {@code log.dirs}, or else {@code log.dir}. An empty list stands for the {@code partitions} directory in the data directory, and so does an entry that is the data directory itself.
- */
+   * Returns {@code log.dirs}, or else {@code log.dir}. An empty list stands for the {@code
+   * partitions} directory in the data directory, and so does an entry that is the data directory
+   * itself.
+   */
   public List<Path> logDirs() {
     return DataLocation.directories(kafka).stream()
         .map(path ->
@@ -131,9 +137,7 @@ public record NodeConfig(
         .toList();
   }
 
-  /**
- * Returns an integer setting by its Kafka name, or the given default.
- */
+  /** Returns an integer setting by its Kafka name, or the given default. */
   public int kafkaInt(String name, int otherwise) {
     String value = kafka.get(name);
     if (value == null) {
@@ -147,9 +151,7 @@ public record NodeConfig(
     }
   }
 
-  /**
- * Returns a long setting by its Kafka name, or the given default.
- */
+  /** Returns a long setting by its Kafka name, or the given default. */
   public long kafkaLong(String name, long otherwise) {
     String value = kafka.get(name);
     if (value == null) {

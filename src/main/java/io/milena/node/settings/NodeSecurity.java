@@ -22,38 +22,34 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The TLS configuration of a node's listeners and of its connections to other nodes, according to Kafka's settings. Certificates are reloaded while the node runs. This class is thread-safe.
+ * The TLS configuration of a node's listeners and of its connections to other nodes, according to
+ * Kafka's settings. Certificates are reloaded while the node runs. This class is thread-safe.
  */
 public final class NodeSecurity {
 
   private static final Logger LOG = LoggerFactory.getLogger(NodeSecurity.class);
 
-  /**
- * The TLS context of each encrypted listener, by listener name.
- */
+  /** The TLS context of each encrypted listener, by listener name. */
   private volatile Map<String, TlsContext> tls = Map.of();
 
   private volatile @Nullable TlsContext ofNodes;
 
-  /**
- * The certificate directory of a secured node.
- */
+  /** The certificate directory of a secured node. */
   private final Optional<Path> directory;
 
   private final ListenerSettings listeners;
   private final Set<String> controllers;
   private final boolean isHttpEncrypted;
 
-  /**
- * The listener name of the HTTP port, as in {@code listener.name.http.ssl.client.auth}.
- */
+  /** The listener name of the HTTP port, as in {@code listener.name.http.ssl.client.auth}. */
   static final String HTTP = "HTTP";
 
   private static final String CLIENT_AUTH = BrokerSecurityConfigs.SSL_CLIENT_AUTH_CONFIG;
 
   /**
- * The last reason why each listener's new certificates were rejected, so that it is logged only once.
- */
+   * The last reason why each listener's new certificates were rejected, so that it is logged only
+   * once.
+   */
   private final Map<String, String> refused = new HashMap<>();
 
   private Map<String, String> settings;
@@ -94,12 +90,14 @@ public final class NodeSecurity {
   }
 
   /**
- * Loads the certificates. If a secured node has not created them yet, {@link #load} must be called later.
- * @param kafka the settings under Kafka's names
- * @param isHttpEncrypted whether the HTTP port uses TLS
- * @param secured the data directory, if the node is secured
- * @throws StartupException if the certificates or TLS settings are invalid
- */
+   * Loads the certificates. If a secured node has not created them yet, {@link #load} must be
+   * called later.
+   *
+   * @param kafka the settings under Kafka's names
+   * @param isHttpEncrypted whether the HTTP port uses TLS
+   * @param secured the data directory, if the node is secured
+   * @throws StartupException if the certificates or TLS settings are invalid
+   */
   static NodeSecurity of(
       Map<String, String> kafka,
       ListenerSettings listeners,
@@ -115,9 +113,10 @@ public final class NodeSecurity {
   }
 
   /**
- * Loads or reloads the certificates.
- * @throws StartupException if the certificates or TLS settings are invalid
- */
+   * Loads or reloads the certificates.
+   *
+   * @throws StartupException if the certificates or TLS settings are invalid
+   */
   public synchronized void load() {
     Map<String, TlsContext> read = new HashMap<>();
     String betweenNodes = listeners.betweenNodes().name();
@@ -150,10 +149,11 @@ public final class NodeSecurity {
   }
 
   /**
- * Returns the bind address of a listener together with its security requirements.
- * @param logins authenticates clients; null if the listener does not use SASL
- * @param principals the custom principal builder of a listener without SASL, if any
- */
+   * Returns the bind address of a listener together with its security requirements.
+   *
+   * @param logins authenticates clients; null if the listener does not use SASL
+   * @param principals the custom principal builder of a listener without SASL, if any
+   */
   ListenAddress address(
       KafkaListener listener, @Nullable Logins logins, @Nullable PrincipalPlugin principals) {
     return new ListenAddress(
@@ -164,45 +164,39 @@ public final class NodeSecurity {
             tls.get(listener.name()), logins, principals, controllers.contains(listener.name())));
   }
 
-  /**
- * Returns the TLS context of the HTTP port, or null if it is not encrypted.
- */
+  /** Returns the TLS context of the HTTP port, or null if it is not encrypted. */
   public @Nullable TlsContext http() {
     return isHttpEncrypted ? tls.get(HTTP) : null;
   }
 
-  /**
- * Returns whether any listener requires a client certificate.
- */
+  /** Returns whether any listener requires a client certificate. */
   boolean requiresCertificates() {
     return tls.values().stream().anyMatch(TlsContext::requiresCertificates);
   }
 
-  /**
- * Returns the security configuration for connections to other nodes.
- */
+  /** Returns the security configuration for connections to other nodes. */
   public PeerSecurity betweenNodes() {
     return new PeerSecurity(
         directory.isPresent() ? ofNodes : tls.get(listeners.betweenNodes().name()));
   }
 
   /**
- * Returns the TLS context with which the nodes of a secured cluster authenticate each other on every port, or null if the cluster is not secured.
- */
+   * Returns the TLS context with which the nodes of a secured cluster authenticate each other on
+   * every port, or null if the cluster is not secured.
+   */
   public @Nullable TlsContext ofNodes() {
     return ofNodes;
   }
 
-  /**
- * Returns whether there are certificates that may need to be reloaded.
- */
+  /** Returns whether there are certificates that may need to be reloaded. */
   public boolean hasCertificates() {
     return !tls.isEmpty();
   }
 
   /**
- * Validates proposed settings, and returns the reason if a listener could not apply them. Blocks on file I/O.
- */
+   * Validates proposed settings, and returns the reason if a listener could not apply them. Blocks
+   * on file I/O.
+   */
   public synchronized Optional<String> refusal(Map<String, String> proposed) {
     try {
       tls.values().forEach(context -> context.check(withClientAuthOfKafka(proposed)));
@@ -212,17 +206,13 @@ public final class NodeSecurity {
     }
   }
 
-  /**
- * Applies a dynamic configuration change. Blocks on file I/O.
- */
+  /** Applies a dynamic configuration change. Blocks on file I/O. */
   public synchronized void change(Map<String, String> newest) {
     settings = withClientAuthOfKafka(newest);
     renew();
   }
 
-  /**
- * Checks every certificate file, and reloads those that have changed.
- */
+  /** Checks every certificate file, and reloads those that have changed. */
   public synchronized void renew() {
     tls.forEach(
         (listener, context) -> renew("listener " + listener, () -> context.renew(settings)));
@@ -238,7 +228,10 @@ public final class NodeSecurity {
     } catch (ConfigException wrong) {
       String reason = String.valueOf(wrong.getMessage());
       if (!reason.equals(refused.put(user, reason))) {
-        LOG.warn("Cannot reload the certificates of {}, so the current ones remain in use: {}", user, reason);
+        LOG.warn(
+            "Cannot reload the certificates of {}, so the current ones remain in use: {}",
+            user,
+            reason);
       }
     }
   }

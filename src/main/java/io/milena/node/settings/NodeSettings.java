@@ -13,7 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Builds the settings of various components from a node's effective configuration, which has already been validated.
+ * Builds the settings of various components from a node's effective configuration, which has
+ * already been validated.
  */
 public final class NodeSettings {
 
@@ -30,9 +31,7 @@ public final class NodeSettings {
         Double.parseDouble(value(values, "log.cleaner.io.max.bytes.per.second")));
   }
 
-  /**
- * Creates a quota manager that has no quotas yet.
- */
+  /** Creates a quota manager that has no quotas yet. */
   public static QuotaManager quotas(Map<String, String> values) {
     return new QuotaManager(
         new QuotaWindow(
@@ -42,9 +41,7 @@ public final class NodeSettings {
             number(values, "controller.quota.window.size.seconds")));
   }
 
-  /**
- * Returns the connection limits. Blocks on host name lookups.
- */
+  /** Returns the connection limits. Blocks on host name lookups. */
   static ConnectionLimits connections(Map<String, String> values) {
     Map<InetAddress, Integer> overrides = new HashMap<>();
     for (String entry : value(values, "max.connections.per.ip.overrides").split(",", -1)) {
@@ -57,9 +54,7 @@ public final class NodeSettings {
             overrides.put(address, count);
           }
         } catch (UnknownHostException unknown) {
-          LOG.warn(
-              "Ignoring the unknown host {} in max.connections.per.ip.overrides",
-              host);
+          LOG.warn("Ignoring the unknown host {} in max.connections.per.ip.overrides", host);
         }
       }
     }
@@ -71,11 +66,12 @@ public final class NodeSettings {
   }
 
   /**
- * Replication rate limits, in bytes per second.
- * @param leading {@code leader.replication.throttled.rate}
- * @param following {@code follower.replication.throttled.rate}
- * @param moving {@code replica.alter.log.dirs.io.max.bytes.per.second}
- */
+   * Replication rate limits, in bytes per second.
+   *
+   * @param leading {@code leader.replication.throttled.rate}
+   * @param following {@code follower.replication.throttled.rate}
+   * @param moving {@code replica.alter.log.dirs.io.max.bytes.per.second}
+   */
   public record Rates(long leading, long following, long moving) {}
 
   public static Rates rates(Map<String, String> values) {

@@ -15,7 +15,9 @@ import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.common.config.ConfigDef;
 
 /**
- * Reads a Kafka broker configuration file ({@code server.properties}) in the syntax of {@link Properties}, and applies the configuration providers that it specifies (KIP-297). In addition, {@code ${NAME}} and {@code ${env:NAME}} are replaced by the environment variable, if it is set.
+ * Reads a Kafka broker configuration file ({@code server.properties}) in the syntax of {@link
+ * Properties}, and applies the configuration providers that it specifies (KIP-297). In addition,
+ * {@code ${NAME}} and {@code ${env:NAME}} are replaced by the environment variable, if it is set.
  */
 final class PropertiesFile {
 
@@ -24,17 +26,16 @@ final class PropertiesFile {
 
   private PropertiesFile() {}
 
-  /**
- * Returns whether the name of a file indicates a properties file. All other files are HOCON.
- */
+  /** Returns whether the name of a file indicates a properties file. All other files are HOCON. */
   static boolean isOne(Path file) {
     return file.toString().endsWith(".properties");
   }
 
   /**
- * Returns the settings in a file, with whitespace stripped from the values.
- * @throws StartupException if the file cannot be read
- */
+   * Returns the settings in a file, with whitespace stripped from the values.
+   *
+   * @throws StartupException if the file cannot be read
+   */
   static Map<String, String> read(Path file, Map<String, String> environment) {
     Properties properties = new Properties();
     try (InputStream bytes = Files.newInputStream(file)) {

@@ -15,9 +15,7 @@ public final class ReplicaSettings {
 
   private ReplicaSettings() {}
 
-  /**
- * Returns the intervals of the replicas' periodic maintenance tasks.
- */
+  /** Returns the intervals of the replicas' periodic maintenance tasks. */
   public static LocalReplicas.Intervals intervals(NodeConfig config) {
     return new LocalReplicas.Intervals(
         millis(config, "log.retention.check.interval.ms", 300_000),
@@ -25,9 +23,7 @@ public final class ReplicaSettings {
         millis(config, "log.flush.offset.checkpoint.interval.ms", 60_000));
   }
 
-  /**
- * Returns how long a replica may lag before it is removed from the ISR.
- */
+  /** Returns how long a replica may lag before it is removed from the ISR. */
   public static Duration lagMax(NodeConfig config) {
     return millis(config, "replica.lag.time.max.ms", 30_000);
   }
@@ -37,9 +33,10 @@ public final class ReplicaSettings {
   }
 
   /**
- * Returns the effective configuration of a topic's replicas.
- * @param staticConfig the node's static configuration, under Kafka's names
- */
+   * Returns the effective configuration of a topic's replicas.
+   *
+   * @param staticConfig the node's static configuration, under Kafka's names
+   */
   public static ReplicaConfig ofTopic(
       MetadataImage image, Map<String, String> staticConfig, String topic) {
     Map<String, String> values = EffectiveConfigs.effectiveTopicConfig(image, staticConfig, topic);

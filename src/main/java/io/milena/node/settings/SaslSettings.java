@@ -12,9 +12,7 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.config.ConfigException;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Builds the authentication settings of the listeners from the node's configuration.
- */
+/** Builds the authentication settings of the listeners from the node's configuration. */
 public final class SaslSettings {
 
   private SaslSettings() {}
@@ -76,17 +74,20 @@ public final class SaslSettings {
   }
 
   /**
- * Returns whether any listener requires SASL authentication or a client certificate. If so, the HTTP port requires authentication too.
- */
+   * Returns whether any listener requires SASL authentication or a client certificate. If so, the
+   * HTTP port requires authentication too.
+   */
   public static boolean isLoginRequired(NodeConfig config) {
     return config.listeners().all().stream().anyMatch(KafkaListener::isSasl)
         || config.security().requiresCertificates();
   }
 
   /**
- * Returns how this node authenticates to the cluster that it joins, or null if it does not need to.
- * @throws StartupException if the settings of the inter-node listener are invalid
- */
+   * Returns how this node authenticates to the cluster that it joins, or null if it does not need
+   * to.
+   *
+   * @throws StartupException if the settings of the inter-node listener are invalid
+   */
   public static @Nullable PeerLogin ofNewcomer(NodeConfig config) {
     KafkaListener listener = config.listeners().betweenNodes();
     try {

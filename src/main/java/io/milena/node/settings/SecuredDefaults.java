@@ -7,48 +7,36 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * The defaults that {@code milena.secure} gives Kafka's settings: SASL authentication over TLS with certificates that the node issues itself, and authorization with ACLs.
+ * The defaults that {@code milena.secure} gives Kafka's settings: SASL authentication over TLS with
+ * certificates that the node issues itself, and authorization with ACLs.
  */
 public final class SecuredDefaults {
 
-  /**
- * The setting that requires clients to authenticate and new nodes to present a join token.
- */
+  /** The setting that requires clients to authenticate and new nodes to present a join token. */
   public static final String SECURE = "milena.secure";
 
-  /**
- * The security protocol of the listeners.
- */
+  /** The security protocol of the listeners. */
   public static final String PROTOCOL = "SASL_SSL";
 
-  /**
- * The name of the initial super user.
- */
+  /** The name of the initial super user. */
   public static final String ADMINISTRATOR = "admin";
 
-  /**
- * The file with the key and certificate chain that listeners present to clients.
- */
+  /** The file with the key and certificate chain that listeners present to clients. */
   public static final String LISTENER = "listener.pem";
 
-  /**
- * The file with the key and certificate chain that nodes present to each other.
- */
+  /** The file with the key and certificate chain that nodes present to each other. */
   public static final String NODE = "node.pem";
 
-  /**
- * The file with the cluster's CA certificate, which nodes trust.
- */
+  /** The file with the cluster's CA certificate, which nodes trust. */
   public static final String AUTHORITY = "ca.pem";
 
-  /**
- * The file with the CA certificates that clients trust.
- */
+  /** The file with the CA certificates that clients trust. */
   public static final String TRUSTED = "trusted.pem";
 
   /**
- * The JDK's cipher suites that security scanners do not flag: first for TLS 1.3, then for TLS 1.2.
- */
+   * The JDK's cipher suites that security scanners do not flag: first for TLS 1.3, then for TLS
+   * 1.2.
+   */
   private static final String CIPHER_SUITES =
       String.join(
           ",",
@@ -64,16 +52,12 @@ public final class SecuredDefaults {
 
   private SecuredDefaults() {}
 
-  /**
- * Returns the directory of a node's keys and certificates.
- */
+  /** Returns the directory of a node's keys and certificates. */
   public static Path directory(Path dataDirectory) {
     return dataDirectory.toAbsolutePath().normalize().resolve("security");
   }
 
-  /**
- * Adds the defaults for all settings that are not set.
- */
+  /** Adds the defaults for all settings that are not set. */
   static void apply(StartOptions options, Map<String, String> kafka) {
     Path directory = directory(options.dataDirectory());
     options.kafka().ifPresent(address -> kafka.put("listeners", PROTOCOL + "://" + address));
@@ -104,9 +88,10 @@ public final class SecuredDefaults {
   }
 
   /**
- * Returns whether the node has created its certificates, which it does on its first start.
- * @throws StartupException if the inter-node listener does not use TLS
- */
+   * Returns whether the node has created its certificates, which it does on its first start.
+   *
+   * @throws StartupException if the inter-node listener does not use TLS
+   */
   static boolean hasCertificates(Path dataDirectory, ListenerSettings listeners) {
     KafkaListener betweenNodes = listeners.betweenNodes();
     if (!NodeSecurity.isEncrypted(betweenNodes.protocol())) {

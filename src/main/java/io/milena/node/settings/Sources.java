@@ -17,7 +17,9 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The merged configuration files and command line. Later files override earlier ones, and the command line overrides all files.
+ * The merged configuration files and command line. Later files override earlier ones, and the
+ * command line overrides all files.
+ *
  * @param merged all settings, each at its path
  * @param kafka the settings with Kafka's names, as strings
  */
@@ -25,20 +27,20 @@ record Sources(Config merged, Map<String, String> kafka) {
 
   private static final String JOIN = "milena.cluster.join";
 
-  /**
- * The token is passed in the environment, because other users can see a command line.
- */
+  /** The token is passed in the environment, because other users can see a command line. */
   private static final String TOKEN_VARIABLE = "MILENA_TOKEN";
 
   /**
- * Kafka's default, which applies with a properties file. Otherwise a node listens on loopback only.
- */
+   * Kafka's default, which applies with a properties file. Otherwise a node listens on loopback
+   * only.
+   */
   private static final String KAFKAS_LISTENERS = "PLAINTEXT://:9092";
 
   /**
- * Reads and merges the sources.
- * @throws StartupException if a file is missing or cannot be read
- */
+   * Reads and merges the sources.
+   *
+   * @throws StartupException if a file is missing or cannot be read
+   */
   static Sources of(StartOptions options, Map<String, String> environment) {
     List<Config> sources = new ArrayList<>();
     for (Path path : options.configFiles()) {
@@ -82,8 +84,9 @@ record Sources(Config merged, Map<String, String> kafka) {
   }
 
   /**
- * Reads a properties file. Kafka's names are quoted, because Kafka has both {@code a.b} and {@code a.b.c}, which cannot both be paths in one HOCON tree.
- */
+   * Reads a properties file. Kafka's names are quoted, because Kafka has both {@code a.b} and
+   * {@code a.b.c}, which cannot both be paths in one HOCON tree.
+   */
   private static Config properties(Path path, Map<String, String> environment) {
     Map<String, String> settings = new HashMap<>();
     PropertiesFile.read(path, environment)

@@ -9,11 +9,13 @@ import java.util.Optional;
 
 /**
  * The command-line options of a node.
+ *
  * @param dataDirectory {@code --data}
  * @param kafka {@code --kafka HOST:PORT}
  * @param http {@code --http HOST:PORT}, {@code auto} or {@code off}
  * @param cluster {@code --cluster HOST:PORT}: the address at which other nodes reach this one
- * @param join {@code --join HOST:PORT[,HOST:PORT...]}: the Kafka listeners of the cluster's nodes; or {@code none}, to bootstrap a cluster alone even if a file specifies join addresses
+ * @param join {@code --join HOST:PORT[,HOST:PORT...]}: the Kafka listeners of the cluster's nodes;
+ *     or {@code none}, to bootstrap a cluster alone even if a file specifies join addresses
  * @param configFiles {@code --config}; later files override earlier ones
  * @param overrides {@code -o key=value}
  */
@@ -27,9 +29,10 @@ public record StartOptions(
     Map<String, String> overrides) {
 
   /**
- * Parses a node's arguments.
- * @throws StartupException if an option is unknown or has no value
- */
+   * Parses a node's arguments.
+   *
+   * @throws StartupException if an option is unknown or has no value
+   */
   public static StartOptions parse(String[] arguments) {
     Path data = Path.of("data");
     Optional<String> kafka = Optional.empty();

@@ -3,23 +3,18 @@ package io.milena.node.settings;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Thrown if a node cannot start. The message tells the operator what the problem is and how to fix it.
+ * Thrown if a node cannot start. The message tells the operator what the problem is and how to fix
+ * it.
  */
 public class StartupException extends RuntimeException {
 
-  /**
- * The exit code for a general startup failure.
- */
+  /** The exit code for a general startup failure. */
   static final int FAILED = 1;
 
-  /**
- * The exit code for invalid arguments or configuration.
- */
+  /** The exit code for invalid arguments or configuration. */
   public static final int WRONG_CONFIGURATION = 2;
 
-  /**
- * The exit code if another process uses a port or the data directory.
- */
+  /** The exit code if another process uses a port or the data directory. */
   public static final int IN_USE = 5;
 
   private final int exitCode;
@@ -37,37 +32,30 @@ public class StartupException extends RuntimeException {
     this.exitCode = exitCode;
   }
 
-  /**
- * Returns an exception for an invalid argument or setting.
- */
+  /** Returns an exception for an invalid argument or setting. */
   public static StartupException wrongConfiguration(String message) {
     return new StartupException(message, null, WRONG_CONFIGURATION);
   }
 
-  /**
- * Returns an exception for an invalid argument or setting, with its cause.
- */
+  /** Returns an exception for an invalid argument or setting, with its cause. */
   public static StartupException wrongConfiguration(String message, Throwable cause) {
     return new StartupException(message, cause, WRONG_CONFIGURATION);
   }
 
-  /**
- * Returns an exception for a port or directory that another process uses.
- */
+  /** Returns an exception for a port or directory that another process uses. */
   public static StartupException inUse(String message) {
     return new StartupException(message, null, IN_USE);
   }
 
-  /**
- * Returns an exception for a port or directory that another process uses, with its cause.
- */
+  /** Returns an exception for a port or directory that another process uses, with its cause. */
   public static StartupException inUse(String message, Throwable cause) {
     return new StartupException(message, cause, IN_USE);
   }
 
   /**
- * Converts any startup failure to an exception with a readable message. For an unexpected failure, the message names the root cause and explains how to get the stack trace.
- */
+   * Converts any startup failure to an exception with a readable message. For an unexpected
+   * failure, the message names the root cause and explains how to get the stack trace.
+   */
   public static StartupException of(Throwable failure) {
     if (failure instanceof StartupException said) {
       return said;
@@ -90,8 +78,8 @@ public class StartupException extends RuntimeException {
   }
 
   /**
- * Returns the exit code of the process. The help of the {@code milena} command lists the codes.
- */
+   * Returns the exit code of the process. The help of the {@code milena} command lists the codes.
+   */
   public int exitCode() {
     return exitCode;
   }

@@ -10,7 +10,8 @@ import java.util.stream.Collectors;
 import org.apache.kafka.common.config.ConfigException;
 
 /**
- * Builds a node's static configuration from its files and command line, under Kafka's names. Admin tools display it.
+ * Builds a node's static configuration from its files and command line, under Kafka's names. Admin
+ * tools display it.
  */
 public final class StaticConfig {
 

@@ -11,9 +11,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
-/**
- * Reports unknown settings, which are usually misspelled.
- */
+/** Reports unknown settings, which are usually misspelled. */
 public final class UnknownSettings {
 
   private static final String OWN = "milena";
@@ -21,9 +19,10 @@ public final class UnknownSettings {
   private UnknownSettings() {}
 
   /**
- * Returns a message for each unknown setting, with a suggestion if a known name is similar.
- * @param withKafkasNames the unknown settings at the top level, where Kafka's names are
- */
+   * Returns a message for each unknown setting, with a suggestion if a known name is similar.
+   *
+   * @param withKafkasNames the unknown settings at the top level, where Kafka's names are
+   */
   public static List<String> describe(NodeConfig config, List<String> withKafkasNames) {
     Set<String> known = own(NodeConfig.DEFAULTS);
     return Stream.concat(
@@ -43,9 +42,7 @@ public final class UnknownSettings {
     return "Ignoring the unknown setting %s: %s".formatted(name, meant);
   }
 
-  /**
- * Returns the names of the {@code milena} settings, including those whose value is null.
- */
+  /** Returns the names of the {@code milena} settings, including those whose value is null. */
   static Set<String> own(Config config) {
     Set<String> names = new TreeSet<>();
     addNames(names, OWN, config.getObject(OWN));

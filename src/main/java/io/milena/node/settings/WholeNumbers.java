@@ -2,16 +2,14 @@ package io.milena.node.settings;
 
 import java.util.Map;
 
-/**
- * Reads integer settings.
- */
+/** Reads integer settings. */
 final class WholeNumbers {
 
   private WholeNumbers() {}
 
   /**
- * @param otherwise the default value
- */
+   * @param otherwise the default value
+   */
   static int of(Map<String, String> values, String name, int otherwise) {
     String value = values.get(name);
     if (value == null) {

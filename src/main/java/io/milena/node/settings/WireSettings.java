@@ -8,16 +8,14 @@ public final class WireSettings {
 
   private static final String THREADS = "milena.network.threads";
 
-  /**
- * More than any machine needs. The limit catches typing errors.
- */
+  /** More than any machine needs. The limit catches typing errors. */
   private static final int THREADS_MAX = 1_000;
 
   private WireSettings() {}
 
   /**
- * @param values the node's effective static configuration, under Kafka's names
- */
+   * @param values the node's effective static configuration, under Kafka's names
+   */
   public static WireConfig of(NodeConfig config, Map<String, String> values) {
     WireConfig defaults = WireConfig.defaults();
     try {

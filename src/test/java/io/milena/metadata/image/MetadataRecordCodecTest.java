@@ -304,7 +304,7 @@ class MetadataRecordCodecTest {
     byte[] longer = Arrays.copyOf(bytes, bytes.length + 1);
     assertThatThrownBy(() -> MetadataRecordCodec.decode(longer))
         .isInstanceOf(UnreadableBytesException.class)
-        .hasMessageContaining("1 bytes after its end");
+        .hasMessageContaining("1 trailing bytes");
   }
 
   @Test

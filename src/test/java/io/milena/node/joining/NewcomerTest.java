@@ -45,7 +45,7 @@ class NewcomerTest {
   void theSmallestTokenFoundsOnceAllAgree() {
     assertThat(founds(FIRST, answers(FIRST, SECOND, THIRD))).isTrue();
     assertThat(founds(FIRST, answers(SECOND, THIRD))).as("its own name is left out").isTrue();
-    assertThat(obstacle(SECOND, answers(FIRST, SECOND, THIRD))).contains("one of them is founding");
+    assertThat(obstacle(SECOND, answers(FIRST, SECOND, THIRD))).contains("one of them is bootstrapping");
   }
 
   @Test
@@ -53,22 +53,22 @@ class NewcomerTest {
     Map<String, Optional<Newcomer>> answers = answers(FIRST, SECOND);
     answers.put("c:9092", Optional.empty());
     assertThat(FIRST.after(answers.values()).group()).isEmpty();
-    assertThat(obstacle(FIRST, answers)).contains("no answer yet from c:9092");
+    assertThat(obstacle(FIRST, answers)).contains("no response yet from c:9092");
   }
 
   @Test
   void nobodyFoundsWhereTheNodesLookForDifferentOnes() {
     assertThat(obstacle(FIRST, answers(FIRST, SECOND, new Newcomer(C, Set.of(B, C)))))
-        .startsWith("name-3 looked for other nodes");
+        .startsWith("name-3 has different join addresses");
     assertThat(obstacle(FIRST, answers(FIRST, SECOND, new Newcomer(C, Set.of()))))
         .as("it misses one that this node was not told of")
-        .startsWith("name-3 looked for other nodes");
+        .startsWith("name-3 has different join addresses");
   }
 
   @Test
   void nobodyFoundsWithItselfAloneNorWhereTwoNamesAreOneNode() {
     assertThat(obstacle(FIRST, answers(FIRST))).contains("only this node", "--join none");
-    assertThat(obstacle(FIRST, answers(FIRST, SECOND, SECOND))).contains("name each node once");
+    assertThat(obstacle(FIRST, answers(FIRST, SECOND, SECOND))).contains("list each node once");
   }
 
   @Test
