@@ -20,9 +20,9 @@ import org.jspecify.annotations.Nullable;
  * <p>The descriptor is never released during a call: each call increments and decrements a
  * reference count, which costs two atomic operations if the file is open.
  *
- * <p>The kernel reports a pending write-back error to whoever opens and flushes the file next,
- * unless it has evicted the inode by then. Data that must be known to be durable therefore has to
- * be flushed before the descriptor is released.
+ * <p>The kernel reports a pending write-back error to the caller that opens and flushes the file
+ * next, unless it has evicted the inode by then. Data that must be known to be durable therefore
+ * has to be flushed before the descriptor is released.
  */
 public final class RestingFile extends FileChannel {
 

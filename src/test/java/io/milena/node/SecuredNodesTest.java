@@ -183,7 +183,8 @@ class SecuredNodesTest {
     refuseToJoin("", "the token (MILENA_TOKEN) is invalid");
     String good = access.joinToken(Duration.ofHours(1));
     refuseToJoin(good.replaceFirst("\\.[^.]{4}", ".xxxx"), "rejected the join request");
-    refuseToJoin(good.replaceFirst("....$", "xxxx"), "does not belong to the cluster that issued the token");
+    refuseToJoin(
+        good.replaceFirst("....$", "xxxx"), "does not belong to the cluster that issued the token");
     assertThatThrownBy(() -> node(3, Map.of("milena.cluster.join", first.bootstrap())))
         .isInstanceOf(StartupException.class)
         .hasMessageContaining("bin/milena token");

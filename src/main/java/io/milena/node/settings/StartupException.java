@@ -2,10 +2,7 @@ package io.milena.node.settings;
 
 import org.jspecify.annotations.Nullable;
 
-/**
- * Thrown if a node cannot start. The message tells the operator what the problem is and how to fix
- * it.
- */
+/** Thrown if a node cannot start. The message describes the problem and how to fix it. */
 public class StartupException extends RuntimeException {
 
   /** The exit code for a general startup failure. */

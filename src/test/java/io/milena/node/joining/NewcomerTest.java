@@ -45,7 +45,8 @@ class NewcomerTest {
   void theSmallestTokenFoundsOnceAllAgree() {
     assertThat(founds(FIRST, answers(FIRST, SECOND, THIRD))).isTrue();
     assertThat(founds(FIRST, answers(SECOND, THIRD))).as("its own name is left out").isTrue();
-    assertThat(obstacle(SECOND, answers(FIRST, SECOND, THIRD))).contains("one of them is bootstrapping");
+    assertThat(obstacle(SECOND, answers(FIRST, SECOND, THIRD)))
+        .contains("one of them is bootstrapping");
   }
 
   @Test
