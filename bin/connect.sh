@@ -1,5 +1,5 @@
-# Sourced by bin/milena for 'connect'. For a worker in the foreground the command leaves its command line in a file, and this
-# process becomes that worker: so signals reach it, and no second JVM waits beside it.
+# Sourced by bin/milena for 'connect'. For a foreground worker, the CLI writes the worker's command line to a file and this script
+# execs it. The worker therefore receives signals directly, and no second JVM keeps running.
 
 run_connect() {
   [[ ${2:-} == start ]] || run_cli "$@"

@@ -1,5 +1,5 @@
-# Sourced by the scripts beside it: sets JAVA_HOME to a JDK 25, looked for in JAVA_HOME itself, beside the default java,
-# in the usual places and on the PATH. Where there is none, says which package to install and exits with 69.
+# Sourced by the other scripts in bin/. Sets JAVA_HOME to a JDK 25, searching JAVA_HOME, the JDK on the PATH and its siblings,
+# and the usual install locations. If there is none, prints which package to install and exits with code 69.
 milena_is_25() {
   local line
   [[ -x $1/bin/javac && -f $1/release ]] || return 1

@@ -1,18 +1,18 @@
-# Sourced by bin/milena for 'start --nodes N': several nodes on this machine, DIR/node-1 to DIR/node-N, on consecutive ports.
-# What makes a node one of them is in its DIR/node-N/milena.conf, so that 'start --data DIR/node-N' starts that one again.
-# Only the very first start founds a cluster. The file names the other nodes, which a directory that was emptied joins.
+# Sourced by bin/milena for 'start --nodes N'. Runs N nodes on this machine, in DIR/node-1 to DIR/node-N, on consecutive ports.
+# Each node's cluster settings are stored in DIR/node-N/milena.conf, so 'start --data DIR/node-N' can restart it individually.
+# Only the first start bootstraps a cluster. The file lists the other nodes, so a node with an emptied directory rejoins them.
 
 start_cluster() {  # uses the variables of start()
   local n dir first missing=() written=() newcomers=() founds=false begun begun_ms pids=() log_starts=()
   begun_ms=$(now_ms)
   check_ownership "$data"
   for dir in "$data"/node-*/; do [[ ! -d $dir ]] || check_ownership "${dir%/}"; done
-  [[ ! -d $data/metadata ]] || fail "$EX_USAGE" "$data is the directory of one node: name another with --data, for a cluster"
+  [[ ! -d $data/metadata ]] || fail "$EX_USAGE" "$data is the data directory of a single node: specify another directory for the cluster with --data"
   data=$(data_directory "$data") || exit $?
   for dir in "$data"/node-*/; do
     n=${dir%/}
     n=${n##*/node-}
-    if [[ $n =~ ^[0-9]+$ ]] && ((n > nodes)); then fail "$EX_USAGE" "$data holds a node $n: start all of them with --nodes $n, or one with --data $data/node-$n"; fi
+    if [[ $n =~ ^[0-9]+$ ]] && ((n > nodes)); then fail "$EX_USAGE" "$data contains node $n: start all nodes with --nodes $n, or one node with --data $data/node-$n"; fi
   done
   first=${kafka:-$(known_first)}
   compgen -G "$data/node-*/partitions/meta.properties" > /dev/null || founds=true
@@ -22,18 +22,18 @@ start_cluster() {  # uses the variables of start()
     if [[ ! -e $dir/milena.conf ]]; then
       write_node_conf "$n" "$dir"
       written+=("$n")
-    elif ((nodes > 1)) && ! grep -q join "$dir/milena.conf"; then  # it was alone until now
+    elif ((nodes > 1)) && ! grep -q join "$dir/milena.conf"; then  # it was a single node until now
       join_setting "$n" >> "$dir/milena.conf"
     fi
     [[ -n $(running_pid "$dir") ]] || missing+=("$n")
   done
-  ((${#missing[@]} > 0)) || fail "$EX_CONFLICT" "all $nodes nodes run on $data already: 'bin/milena cluster' shows them, 'bin/milena stop --data $data' stops them"
+  ((${#missing[@]} > 0)) || fail "$EX_CONFLICT" "all $nodes nodes are already running on $data: list them with 'bin/milena cluster', or stop them with 'bin/milena stop --data $data'"
   find_kind "$data/node-1" ${http:+--http "$http"} ${pass[@]+"${pass[@]}"}
   make_caches "$kind"
 
   begun=$SECONDS
   trap 'trap "" INT TERM HUP; exit 130' INT TERM HUP
-  trap "give_up \$? ${data@Q}" EXIT  # where the script ends, data may be that of one node
+  trap "give_up \$? ${data@Q}" EXIT  # expanded now, because at exit $data may refer to a single node
   for n in "${missing[@]}"; do
     if needs_token "$n"; then newcomers+=("$n"); else start_nth "$n"; fi
   done
@@ -48,7 +48,7 @@ start_cluster() {  # uses the variables of start()
   if [[ $daemon == true ]]; then
     trap - INT TERM HUP EXIT
     disown -a
-    (cluster_banner) || true  # a process of its own: a reader that has gone ends that one only
+    (cluster_banner) || true  # in a subshell, so that SIGPIPE does not kill the script
     return
   fi
   trap 'trap "" INT TERM HUP; trap - EXIT; stop_nodes $(seq "$nodes"); exit 0' INT TERM HUP
@@ -69,37 +69,37 @@ start_nth() {  # start_nth N
 
 await_nth() { await_node "$data/node-$1" "${pids[$1]}" "${log_starts[$1]}" "${ready_timeout:-300}" "$begun"; }  # await_nth N
 
-needs_token() {  # needs_token N: whether it is new to a secured cluster that is there
+needs_token() {  # needs_token N: whether node N is joining an existing secured cluster for the first time
   [[ $secure == true && ! -e $data/node-$1/partitions/meta.properties ]] && ! [[ $founds == true && $1 == 1 ]]
 }
 
-make_token() {  # from any node that runs
+make_token() {  # gets a join token from any running node
   local dir address
   for dir in "$data"/node-*; do
     address=$(ready_value "$dir" kafka)
     if [[ -n $address ]]; then (run_cli token --bootstrap "$address" --command-config "$dir/client.properties"); return; fi
   done
-  fail "$EX_UNREACHABLE" "no node of the cluster runs, which would let the new ones in"
+  fail "$EX_UNREACHABLE" "cannot get a join token for the new nodes because no node of the cluster is running"
 }
 
-give_up() {  # give_up EXIT_CODE DIR, of a start that failed or was interrupted
+give_up() {  # give_up EXIT_CODE DIR: cleans up after a failed or interrupted start
   local data=$2 n left=()
   if [[ $founds == true || $1 == 130 ]]; then stop_nodes "${missing[@]}"; fi
   for n in "${missing[@]}"; do
     if [[ -n $(running_pid "$data/node-$n") ]]; then
       left+=("$n")
     elif [[ " ${written[*]-} " == *" $n "* ]]; then
-      rm -f -- "$data/node-$n/milena.conf"  # the next try may be with other addresses
+      rm -f -- "$data/node-$n/milena.conf"  # the next attempt may use different addresses
     fi
   done
-  ((${#left[@]} == 0)) || tell "started, and running on: node ${left[*]}; 'bin/milena stop --data $data' stops all"
+  ((${#left[@]} == 0)) || tell "these nodes started and are still running: ${left[*]}; stop all nodes with 'bin/milena stop --data $data'"
 }
 
-nth_address() {  # nth_address HOST:PORT N: N-1 ports further; off and auto stay as they are
+nth_address() {  # nth_address HOST:PORT N: adds N-1 to the port; off and auto are left unchanged
   if [[ $1 == *:* ]]; then echo "${1%:*}:$((${1##*:} == 0 ? 0 : ${1##*:} + $2 - 1))"; else echo "$1"; fi
 }
 
-known_first() {  # where the first node listens, by what the settings of any node say
+known_first() {  # prints the Kafka address of node 1, derived from the settings of any node
   local i address
   for ((i = 1; i <= nodes; i++)); do
     address=$(sed -n 's|^listeners = "[^:]*://\(.*:[0-9]*\)"$|\1|p' "$data/node-$i/milena.conf" 2> /dev/null || true)
@@ -108,7 +108,7 @@ known_first() {  # where the first node listens, by what the settings of any nod
   echo 127.0.0.1:9092
 }
 
-others() {  # others N: where the nodes but this one listen for Kafka clients
+others() {  # others N: prints the Kafka addresses of all nodes except N
   local i list=''
   for ((i = 1; i <= nodes; i++)); do ((i == $1)) || list+=${list:+,}$(nth_address "$first" "$i"); done
   echo "$list"
@@ -120,7 +120,7 @@ write_node_conf() {  # write_node_conf N DIR
   local replicas=$((nodes < 3 ? nodes : 3)) protocol=PLAINTEXT
   [[ $secure == false ]] || protocol=SASL_SSL
   {
-    echo "# Written by 'bin/milena start --nodes $nodes'; yours to edit. It wins over config/milena.conf, the command line over it."
+    echo "# Written by 'bin/milena start --nodes $nodes'. You can edit this file. It overrides config/milena.conf, and the command line overrides it."
     echo "node.id = $1"
     [[ $secure == false ]] || echo "milena.secure = true"
     echo "listeners = \"$protocol://$(nth_address "$first" "$1")\""
@@ -150,7 +150,7 @@ cluster_banner() {
   [[ -z $(ready_value "$data/node-1" http) ]] || grep '^Console: ' "$data/node-1/logs/milena.log" | tail -n 1
 }
 
-watch_nodes() {  # until none of the nodes started here is left; they may be stopped, killed and started again meanwhile
+watch_nodes() {  # waits until all nodes started here have exited; the user may stop, kill and restart nodes meanwhile
   local n status left=("${missing[@]}") still
   while ((${#left[@]} > 0)); do
     still=()
@@ -161,15 +161,15 @@ watch_nodes() {  # until none of the nodes started here is left; they may be sto
       fi
       status=0
       { wait "${pids[n]}"; } 2> /dev/null || status=$?
-      tell "node $n has ended$(((status == 0 || status == 143)) || echo " (exit code $status)"): 'bin/milena start --daemon --data $data/node-$n' starts it again"
+      tell "node $n has exited$(((status == 0 || status == 143)) || echo " (exit code $status)"): restart it with 'bin/milena start --daemon --data $data/node-$n'"
     done
     left=(${still[@]+"${still[@]}"})
     sleep 0.5 &
-    wait $! || true  # a signal ends the wait at once
+    wait $! || true  # unlike a foreground sleep, a signal interrupts this immediately
   done
 }
 
-stop_nodes() {  # stop_nodes N...: all at once; each is waited for
+stop_nodes() {  # stop_nodes N...: stops the nodes concurrently and waits for all of them
   local n pid begun=$SECONDS left
   for n in "$@"; do
     pid=$(running_pid "$data/node-$n")
@@ -182,7 +182,7 @@ stop_nodes() {  # stop_nodes N...: all at once; each is waited for
     ((SECONDS - begun < 1)) || progress "milena: stopping" $((SECONDS - begun))
     if ((SECONDS - begun >= 60)); then
       progress_end
-      fail "$EX_UNREACHABLE" "some nodes are still stopping: 'bin/milena stop --data $data --force' ends them"
+      fail "$EX_UNREACHABLE" "some nodes are still stopping: kill them with 'bin/milena stop --data $data --force'"
     fi
     sleep 0.1
   done

@@ -1,11 +1,11 @@
-// The frame around all pages: who is logged in, the menu, and which page an address means.
+// The application shell: the current user, the menu and the routing of URLs to pages.
 import { html, render, useEffect, useErrorBoundary, useRef, useState } from './lib/html.js';
 import { isLoggedIn, logOut, openSession, session } from './lib/api.js';
 import { useAddress } from './lib/address.js';
 import { ZONE } from './lib/format.js';
 import { Failure, Header } from './parts/layout.js';
 
-/** By the parts of the address, of which the second is a name: the file in pages/, loaded when it is first shown. */
+/** Maps each route to its module in pages/, which is loaded on first use. The second segment of a route is a resource name. */
 const PAGES = new Map([
   ['', 'overview'],
   ['topics', 'topics'],
@@ -24,7 +24,7 @@ const PAGES = new Map([
   ['why', 'why'],
 ]);
 
-/** Address, label, icon as an SVG path of 20 by 20, and whether the user has a use for it. */
+/** Returns the menu entries as [route, label, SVG path of a 20 by 20 icon, whether this user sees the entry]. */
 const menu = () => [
   ['', 'Overview', 'M2 11h3l3-7 4 12 3-5h3', session.may_describe_cluster],
   ['topics', 'Topics', 'M3 5h14M3 10h10M3 15h12', true],
@@ -33,7 +33,7 @@ const menu = () => [
   ['pipelines', 'Pipelines', 'M3 6h13m-3-3 3 3-3 3m4 5H4m3-3-3 3 3 3', true],
   ['cluster', 'Cluster', 'M3 3h14v6H3zm0 8h14v6H3zm3-5h1m-1 8h1', session.may_describe_cluster],
   ['access', 'Users and ACLs', 'M4 9h12v8H4zm3 0V6a3 3 0 0 1 6 0v3', session.may_describe_cluster && session.has_logins],
-  ['why', 'Why', 'M6.5 7a3.5 3.5 0 1 1 5 3.2c-1 .5-1.5 1-1.5 2.3m0 4v.1', session.may_describe_cluster],
+  ['why', 'Diagnostics', 'M6.5 7a3.5 3.5 0 1 1 5 3.2c-1 .5-1.5 1-1.5 2.3m0 4v.1', session.may_describe_cluster],
 ].filter(([, , , isUseful]) => isUseful);
 
 function Page({ file, ...properties }) {
@@ -42,9 +42,9 @@ function Page({ file, ...properties }) {
   useEffect(() => {
     import(`./pages/${file}.js`).then(
       module => setLoaded({ module }),
-      () => setLoaded({ failure: new Error('The node does not answer. Reload this page once it is back.') }));
+      () => setLoaded({ failure: new Error('The node is not responding. Reload this page when the node is available again.') }));
   }, []);
-  if (failure || broken) return html`<${Header} title="This page cannot be shown" /><${Failure} of=${failure ?? broken} />`;
+  if (failure || broken) return html`<${Header} title="This page could not be displayed" /><${Failure} of=${failure ?? broken} />`;
   return module && html`<${module.default} ...${properties} />`;
 }
 
@@ -56,7 +56,7 @@ function Frame() {
   const main = useRef();
   const shown = useRef(place);
   useEffect(() => {
-    // As after a link to another document: the keyboard and screen readers begin at the new content.
+    // Move the focus to the new content, as a page load would, for keyboard and screen reader users.
     if (shown.current !== place) main.current.focus({ preventScroll: true });
     shown.current = place;
     scrollTo(0, 0);
@@ -81,7 +81,7 @@ function Frame() {
     <main ref=${main} tabindex="-1">
       ${file
         ? html`<${Page} key=${place} file=${file} name=${parts[1]} query=${query} />`
-        : html`<${Header} title="There is no such page" /><p>Choose one from the menu.</p>`}
+        : html`<${Header} title="Page not found" /><p>Choose a page from the menu.</p>`}
     </main>`;
 }
 

@@ -1,10 +1,10 @@
-// What is shown is in the address, behind its #: so every view is a link that can be shared.
+// The state of the current view is stored in the URL fragment, so that every view can be shared as a link.
 import { useLayoutEffect, useState } from './html.js';
 
-/** A tag for paths, whose names may have any characters: path`#/topics/${name}`. */
+/** A template tag that percent-encodes the interpolated names: path`#/topics/${name}`. */
 export const path = (texts, ...names) => String.raw(texts, ...names.map(encodeURIComponent));
 
-/** `?a=1&b=2` of those parameters that have a value; nothing if none has. */
+/** Returns a query string such as `?a=1&b=2` for the parameters that have a value, or '' if there are none. */
 export function search(parameters = {}) {
   const given = Object.entries(parameters).filter(([, value]) => (value ?? '') !== '');
   return given.length ? `?${new URLSearchParams(given)}` : '';
@@ -16,13 +16,13 @@ function read() {
     try {
       return decodeURIComponent(part);
     } catch {
-      return part; // Typed by hand, with a % in it.
+      return part; // A hand-typed URL may contain an unescaped %.
     }
   };
   return { place, parts: place.split('/').filter(Boolean).map(decode), query: Object.fromEntries(new URLSearchParams(query)) };
 }
 
-/** @returns {{parts: string[], query: Object<string, string>}} the address, as it changes */
+/** @returns {{parts: string[], query: Object<string, string>}} the current route; the component renders again when it changes */
 export function useAddress() {
   const [address, setAddress] = useState(read);
   useLayoutEffect(() => {
@@ -33,7 +33,7 @@ export function useAddress() {
   return address;
 }
 
-/** Changes parameters of this page; Back still leads to the page before. */
+/** Updates the query parameters of the current page without adding a browser history entry. */
 export function setQuery(changes) {
   const { place, query } = read();
   location.replace(`#${place}${search({ ...query, ...changes })}`);

@@ -1,27 +1,27 @@
-// The only fetch. The console has no API of its own: docs/http.md describes all that it asks for.
+// All HTTP requests go through this module. The console uses only the public API, which docs/http.md describes.
 import { search } from './address.js';
 import { toBase64 } from './format.js';
 
-/** The login is this tab's alone, and no cookie: no other site can have the browser send it. */
+/** The sessionStorage key of the credentials. They are private to the tab and, unlike a cookie, are never sent with cross-site requests. */
 const LOGIN = 'milena.login';
 
-/** What GET /session said. */
+/** The response of GET /session. */
 export const session = {};
 
-/** Where the REST Proxy's version 3 has this cluster. */
+/** Returns the path of a resource of this cluster in the REST Proxy v3 API. */
 export const v3 = path => `/v3/clusters/${session.cluster_id}${path}`;
 
-/** The port's root is above the console, wherever a proxy has put that. */
+/** Returns the URL of an API path. It is relative to the console's URL, so that it also works behind a reverse proxy with a path prefix. */
 export const url = (path, query) => new URL(`..${path}${search(query)}`, location.origin + location.pathname).href;
 
 const failure = (status, message) => Object.assign(new Error(message), { status });
 
 /**
- * @param {{query?: object, body?: object|string, headers?: object, signal?: AbortSignal}} options a body that is text is JSON already
- * @returns {Promise<Response>} rejected with the node's own words and a `status`, which is 0 if it did not answer
+ * @param {{query?: object, body?: object|string, headers?: object, signal?: AbortSignal}} options a string body must already be JSON
+ * @returns {Promise<Response>} on failure, rejected with the node's error message and a `status`, which is 0 if the node did not respond
  */
 export async function request(method, path, { query, body, headers, signal } = {}) {
-  if (/\/\.\.?(\/|$)/.test(path)) throw failure(400, 'Browsers cannot ask for a name of one or two dots: use bin/milena');
+  if (/\/\.\.?(\/|$)/.test(path)) throw failure(400, 'Browsers cannot request a resource named "." or "..". Use bin/milena instead.');
   const login = sessionStorage.getItem(LOGIN);
   const response = await fetch(url(path, query), {
     method,
@@ -34,20 +34,20 @@ export async function request(method, path, { query, body, headers, signal } = {
       ...(login && { Authorization: login }),
       ...headers,
     },
-  }).catch(() => Promise.reject(failure(0, 'The node does not answer')));
+  }).catch(() => Promise.reject(failure(0, 'The node is not responding')));
   if (response.ok) return response;
-  if (response.status === 401 && login && session.user) logOut(); // The password was changed, or the token is over.
+  if (response.status === 401 && login && session.user) logOut(); // The password has changed or the token has expired.
   const said = await response.json().catch(() => ({}));
-  throw failure(response.status, said.message ?? `The node answers ${response.status} ${response.statusText}`);
+  throw failure(response.status, said.message ?? `The node responded with ${response.status} ${response.statusText}`);
 }
 
-/** Parses JSON. An integer that a JavaScript number would round stays text, which `number` formats with all its digits. */
+/** Parses JSON. An integer too large for a JavaScript number is returned as a string, which `number` formats without rounding. */
 export function parse(json) {
   const exact = (_, value, context) => (Number.isInteger(value) && !Number.isSafeInteger(value) && context ? context.source : value);
   return JSON.parse(json, /\d{16}/.test(json) ? exact : undefined);
 }
 
-/** As {@link request}, and yields the JSON of the response if it has any. */
+/** Sends a request like {@link request} and returns the parsed JSON response, or null if the body is empty. */
 export async function ask(method, path, options) {
   const text = await (await request(method, path, options)).text();
   return text ? parse(text) : null;
@@ -55,7 +55,7 @@ export async function ask(method, path, options) {
 
 export const get = (path, query) => ask('GET', path, { query });
 
-/** Saves an answer as a file. A link cannot carry our login: with one, the browser gathers all of it first. */
+/** Saves a response as a file. A link cannot carry credentials, so for an authenticated user the browser buffers the whole response first. */
 export async function download(name, path, query) {
   const href = isLoggedIn() ? URL.createObjectURL(await (await request('GET', path, { query })).blob()) : url(path, query);
   Object.assign(document.createElement('a'), { href, download: name }).click();
@@ -68,7 +68,7 @@ export async function openSession(headers) {
 
 export const isLoggedIn = () => sessionStorage.getItem(LOGIN) !== null;
 
-/** Without a user the secret is an OAuth token. */
+/** Authenticates with a user name and password. If `user` is empty, `secret` is an OAuth token. */
 export async function logIn(user, secret) {
   const login = user ? `Basic ${toBase64(`${user}:${secret}`)}` : `Bearer ${secret}`;
   await openSession({ Authorization: login });

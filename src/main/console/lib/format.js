@@ -1,4 +1,4 @@
-// The one place for units. What is not known is shown as a dash, never as 0.
+// Formatting of numbers, units and times. An unknown value is shown as a dash, never as 0.
 
 const known = format => value => (value === null || value === undefined ? '–' : format(value));
 const WHOLE = new Intl.NumberFormat('en', { maximumFractionDigits: 0 });
@@ -17,28 +17,28 @@ export const byteRate = known(value => `${bytes(value)}/s`);
 export const cores = known(value => value.toFixed(2));
 export const count = (value, noun) => `${number(value)} ${noun}${value === 1 ? '' : 's'}`;
 
-/** Of milliseconds, in the largest unit of which there are two. */
+/** Formats milliseconds in the largest unit for which the value is at least 2. */
 export const duration = known(ms => {
   const [unit, size] = [['days', 864e5], ['h', 36e5], ['min', 6e4]].find(([, each]) => ms >= 2 * each) ?? ['s', 1000];
   const value = Math.max(0, ms) / size;
   return `${value < 10 ? Number(value.toFixed(1)) : number(value)} ${unit}`;
 });
 
-/** By the node's clock, which the browser's may not agree with. */
+/** Formats the time since `ms`. `nowMs` comes from the node, because the browser's clock may differ. */
 export const ago = (ms, nowMs) => (ms === null ? '–' : nowMs - ms < 2000 ? 'now' : `${duration(Math.round((nowMs - ms) / 1000) * 1000)} ago`);
 
 const twoDigits = value => String(Math.floor(value)).padStart(2, '0');
 
-/** The offset of the browser's zone from UTC at a date, such as +01:00. */
+/** Returns the UTC offset of the browser's time zone at a date, such as +01:00. */
 function offset(date) {
   const minutes = Math.abs(date.getTimezoneOffset());
   return `${date.getTimezoneOffset() > 0 ? '-' : '+'}${twoDigits(minutes / 60)}:${twoDigits(minutes % 60)}`;
 }
 
-/** The name of the browser's zone, such as Europe/Berlin. */
+/** The name of the browser's time zone, such as Europe/Berlin. */
 export const ZONE = Intl.DateTimeFormat().resolvedOptions().timeZone;
 
-/** 2026-01-31 12:00:00.000 +01:00 in the browser's zone; the number itself where a producer has set one that is no time. */
+/** Formats as 2026-01-31 12:00:00.000 +01:00 in the browser's time zone. A timestamp that is out of range is shown as a plain number. */
 export function timestamp(ms) {
   if (!(ms >= 0 && ms < 2e14)) return String(ms);
   const date = new Date(ms);
@@ -47,12 +47,12 @@ export function timestamp(ms) {
 
 const today = () => timestamp(Date.now()).slice(0, 10);
 
-/** To the second, and without the date if that is today's. */
+/** Formats a timestamp without milliseconds, and omits the date if it is today. */
 export const time = ms => timestamp(ms).replace(/\.\d+/, '').replace(`${today()} `, '');
 
 /**
- * Adds the browser's zone to a date or time that was typed without one, because the node would take it for UTC. A time without a date
- * is today's. Anything else is returned as it is, for the node to parse.
+ * Adds the browser's UTC offset to a date or time that was typed without one, because the node would assume UTC. A time without a date
+ * refers to today. Any other input is returned unchanged for the node to parse.
  */
 export function withZone(typed) {
   const dated = typed?.trim().replace(/^(?=\d\d:\d\d)/, `${today()} `);
@@ -61,7 +61,7 @@ export function withZone(typed) {
   return day && !Number.isNaN(date.getTime()) ? `${day} ${clock} ${offset(date)}` : dated;
 }
 
-/** PreparingRebalance and DESCRIBE_CONFIGS as words. */
+/** Converts an identifier such as PreparingRebalance or DESCRIBE_CONFIGS to words. */
 export const words = name => name[0] + name.slice(1).replace(/([a-z])([A-Z])/g, '$1 $2').replaceAll('_', ' ').toLowerCase();
 
 export const toBase64 = text => btoa(new TextEncoder().encode(text).reduce((all, byte) => all + String.fromCharCode(byte), ''));

@@ -1,4 +1,4 @@
-// How pages get their facts: the node sends what changes, for as long as the page can be seen.
+// Hooks that load the data of a page. The node streams updates for as long as the page is visible.
 import { useEffect, useRef, useState } from './html.js';
 import { search } from './address.js';
 import { get, parse, request } from './api.js';
@@ -8,8 +8,8 @@ const POLL_MS = 2000;
 const SAMPLES_MAX = 900;
 
 /**
- * An effect that lasts while the page can be seen. It ends within the event: a page that is left is frozen before it renders again,
- * and would keep one of the six connections that a browser makes to a node.
+ * Runs an effect while the page is visible. The cleanup runs inside the event handler, because the browser freezes a page that the user
+ * leaves before it renders again. The page would otherwise hold one of the six connections that a browser opens to a node.
  */
 function useWhileVisible(begin, causes) {
   useEffect(() => {
@@ -27,7 +27,7 @@ function useWhileVisible(begin, causes) {
   }, causes);
 }
 
-/** By fetch, as EventSource can neither send a login nor tell why it was refused. */
+/** Reads a stream of JSON lines. It uses fetch because EventSource can neither send credentials nor report why a request was rejected. */
 async function readLines(path, signal, take) {
   const reader = (await request('GET', path, { signal })).body.pipeThrough(new TextDecoderStream()).getReader();
   let rest = '';
@@ -39,9 +39,9 @@ async function readLines(path, signal, take) {
 }
 
 /**
- * Follows one of the node's views, /live/…, and comes again when that ends.
+ * Subscribes to one of the node's live views (/live/…) and reconnects when the stream ends.
  *
- * @returns {{view?: object, failure?: Error}} both, while the node is away and what it said last is still of use
+ * @returns {{view?: object, failure?: Error}} both are set while the node is unreachable and the last view is still useful
  */
 export function useLive(path, query) {
   const [state, setState] = useState({});
@@ -68,7 +68,7 @@ export function useLive(path, query) {
   return state;
 }
 
-/** As {@link useLive}, of what the node does not watch itself: it is asked again and again while the page can be seen. */
+/** Like {@link useLive}, for resources that have no live view. Polls the resource while the page is visible. */
 export function usePolled(path, query) {
   const [state, setState] = useState({});
   useWhileVisible(() => {
@@ -86,7 +86,7 @@ export function usePolled(path, query) {
 }
 
 /**
- * Asks once, and again whenever one of `causes` changes, such as a view's metadata_index.
+ * Calls `ask` once, and again whenever one of `causes` changes, such as a view's metadata_index.
  *
  * @returns {{answer?: any, failure?: Error}}
  */
@@ -100,7 +100,7 @@ export function useAnswer(ask, causes) {
   return state;
 }
 
-/** What `measure` made of each state of a view since the page was opened, as columns for plots: times first. */
+/** Samples each update of a view with `measure`. Returns the samples as columns for a plot, with the timestamps in the first column. */
 export function useSamples(view, measure) {
   const samples = useRef([]).current;
   if (samples.at(-1)?.[0] !== view.at_ms) samples.push([view.at_ms, ...measure(view)]);

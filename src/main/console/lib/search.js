@@ -1,28 +1,28 @@
-// A search in a topic's records, which knows at each moment how much it has looked at.
+// Searches the records of a topic and tracks how much of the topic has been scanned.
 import { ask } from './api.js';
 
 const PAGE = 50;
 const SHOWN_MAX = 500;
 const SHOWN_BYTES = 2048;
 
-/** After so many requests without a full page, the user is asked whether to go on. */
+/** After this many requests without a full page of results, the search stops until the user continues it. */
 const REQUESTS_MAX = 20;
 
-/** Characters of a position that a header takes, also through a proxy. */
+/** The longest position, in characters, that is sent in a header. Proxies may reject longer headers. */
 const HEADER_MAX = 4000;
 
 /**
- * Without `from` it reads backward from the topic's end, and takes up what comes after that; else forward. What it has are stretches of
- * the log without a gap between them, each with the position at which reading goes on below it.
+ * A search reads forward from `from`. Without `from`, it reads backward from the end of the topic and also follows new records. The
+ * results are contiguous ranges of the log (`stretches`), each with the position at which the next range starts.
  */
 export class Search {
   stretches = [];
   isBusy = false;
-  /** Whether records came faster than anybody reads, so that it has jumped to the newest. */
+  /** Whether records arrived too fast to display, so that the search skipped to the newest ones. */
   hasJumped = false;
-  /** Offsets that have come since, and are not searched yet. */
+  /** The number of newly appended offsets that have not been searched yet. */
   behind = 0;
-  /** Partitions whose records are missing here, as they had no leader. */
+  /** The partitions that were not searched because they had no leader. */
   leftOut = [];
   failure = null;
   #end = null;
@@ -30,7 +30,7 @@ export class Search {
   #searchedAbove = 0;
   #leaving = new AbortController();
 
-  /** @param {object} query of GET /records @param {() => void} changed is told of each step */
+  /** @param {object} query the parameters of GET /records @param {() => void} changed called after each step */
   constructor({ from, ...query }, changed) {
     Object.assign(this, { from, query, changed });
   }
@@ -47,7 +47,7 @@ export class Search {
     return this.stretches.at(-1)?.remaining ?? 0;
   }
 
-  /** Looks for another page of records. */
+  /** Fetches the next page of matching records. */
   more() {
     this.#run(async () => {
       for (let found = 0, requests = 0; found < PAGE && requests < REQUESTS_MAX; requests++) {
@@ -63,13 +63,13 @@ export class Search {
     });
   }
 
-  /** Takes up what was written since it last looked. */
+  /** Fetches the records that were appended since the last request. */
   follow() {
     this.#run(async () => {
       const newer = this.#end && !this.#searchedAbove && (await this.#read('forward', this.#end, 2 * PAGE));
       this.hasJumped = Boolean(newer?.next) && newer.records.length === 2 * PAGE;
-      // What a partition brings back with it belongs between the records that are shown.
-      // A record whose transaction was open is read again, for its outcome.
+      // Reload if a partition has a leader again, because its records belong between those already shown.
+      // Also reload if a record's transaction was open, to show whether it committed or aborted.
       const hasPending = this.records.some(record => record.transaction === 'pending');
       if (!newer || hasPending || this.hasJumped || String(newer.left_out) !== String(this.leftOut)) {
         const newest = await this.#read('backward', null, PAGE);
@@ -101,7 +101,7 @@ export class Search {
       : ask('GET', '/records', { ...options, headers: position && { 'Last-Event-ID': position } });
   }
 
-  /** One after the other: each begins at the positions that the last has left. */
+  /** Runs operations one at a time, because each starts at the positions where the previous one ended. */
   #run(steps) {
     this.#last = this.#last.then(async () => {
       this.isBusy = true;
@@ -113,10 +113,10 @@ export class Search {
   }
 }
 
-/** One record in full: as its bytes are, or decoded as the parameters in `decoding` specify. */
+/** Fetches one record without truncation, either raw or decoded as the parameters in `decoding` specify. */
 export async function whole({ topic, partition, offset }, decoding) {
   const { records, left_out } = await ask('GET', '/records', { query: { topic, partition, from: offset, direction: 'forward', limit: 1, ...decoding } });
-  if (left_out.length) throw new Error(`Partition ${partition} has no leader now`);
+  if (left_out.length) throw new Error(`Partition ${partition} currently has no leader`);
   if (records[0]?.offset !== offset) throw new Error('This record is no longer in the log');
   return records[0];
 }

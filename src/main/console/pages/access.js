@@ -1,4 +1,4 @@
-// Who can log in, what each may do, and why not.
+// Manages users and ACLs, and explains authorization decisions.
 import { html } from '../lib/html.js';
 import { path, setQuery } from '../lib/address.js';
 import { ask, get, session, v3 } from '../lib/api.js';
@@ -15,7 +15,7 @@ const RESOURCES = choices('TOPIC GROUP TRANSACTIONAL_ID CLUSTER');
 function Password({ name, ...action }) {
   const submit = async ({ user = name, password }) => {
     await ask('PUT', path`/users/${user}`, { body: { password } });
-    return `${user} can log in with this password`;
+    return `Saved the password for ${user}`;
   };
   return html`
     <${Action} ...${action} submit="Save" onSubmit=${submit}>
@@ -26,23 +26,23 @@ function Password({ name, ...action }) {
 
 const USERS = [
   { label: 'User', cell: row => row.name },
-  { label: 'Logs in by', cell: row => row.mechanisms.join(', ') },
+  { label: 'SASL mechanisms', cell: row => row.mechanisms.join(', ') },
   actions(({ name }) => html`
-    <${Password} label="Set password" look="plain" title="New password of ${name}" name=${name} />
-    <${Delete} kind="user" look="plain" name=${name} onDelete=${() => ask('DELETE', path`/users/${name}`)}>Nobody can log in as this user any more. Its ACLs stay.<//>`),
+    <${Password} label="Set password" look="plain" title="New password for ${name}" name=${name} />
+    <${Delete} kind="user" look="plain" name=${name} onDelete=${() => ask('DELETE', path`/users/${name}`)}>This user will no longer be able to authenticate. The user's ACLs are not deleted.<//>`),
 ];
 
-/** The fields that make a rule what it is. */
+/** Selects the fields that identify an ACL. */
 const rule = ({ resource_type, resource_name, pattern_type, principal, host, operation, permission }) =>
   ({ resource_type, resource_name, pattern_type, principal, host, operation, permission });
-const resource = row => `${words(row.resource_type)} ${row.pattern_type === 'PREFIXED' ? 'beginning with ' : ''}${row.resource_name}`;
+const resource = row => `${words(row.resource_type)} ${row.pattern_type === 'PREFIXED' ? 'with prefix ' : ''}${row.resource_name}`;
 
 const RULES = [
-  { label: 'Who', cell: row => row.principal },
-  { label: 'Rule', cell: ({ permission }) => html`<${Badge} tone=${permission === 'ALLOW' ? 'good' : 'critical'}>${words(permission)}<//>` },
+  { label: 'Principal', cell: row => row.principal },
+  { label: 'Permission', cell: ({ permission }) => html`<${Badge} tone=${permission === 'ALLOW' ? 'good' : 'critical'}>${words(permission)}<//>` },
   { label: 'Operation', cell: row => words(row.operation) },
   { label: 'Resource', cell: resource },
-  { label: 'From', cell: ({ host }) => (host === '*' ? 'anywhere' : host) },
+  { label: 'Host', cell: ({ host }) => (host === '*' ? 'anywhere' : host) },
   actions(row => html`
     <${Action} label="Remove" look="plain" title="Remove this ACL" isDangerous onSubmit=${() => ask('DELETE', v3('/acls'), { query: rule(row) })}>
       <p>${words(row.permission)} ${row.principal}: ${words(row.operation)}, ${resource(row)}</p>
@@ -57,15 +57,15 @@ function NewRule() {
     <${Action} label="New ACL" submit="Add" onSubmit=${submit}>
       <div class="fields">
         <${Field} label="User" name="user" required placeholder="* for all" />
-        <${Field} label="Rule" name="permission" options=${choices('ALLOW DENY')} />
+        <${Field} label="Permission" name="permission" options=${choices('ALLOW DENY')} />
         <${Field} label="Operation" name="operation" options=${[...OPERATIONS, ['ALL', 'All']]} />
       </div>
       <div class="fields">
         <${Field} label="Resource" name="resource_type" options=${RESOURCES} />
-        <${Field} label="Whose name" name="pattern_type" options=${[['LITERAL', 'is'], ['PREFIXED', 'begins with']]} />
+        <${Field} label="Pattern type" name="pattern_type" options=${[['LITERAL', 'Literal'], ['PREFIXED', 'Prefixed']]} />
         <${Field} label="Name" name="name" placeholder="* for all" />
       </div>
-      <${Field} label="From the address" name="host" value="*" required />
+      <${Field} label="Host" name="host" value="*" required />
     <//>`;
 }
 
@@ -77,16 +77,16 @@ function Explain({ query: { user, operation, resource, name }, version }) {
   };
   return html`
     <form class="fields" onSubmit=${submit}>
-      <${Field} label="May the user" name="user" value=${user} required />
-      <${Field} label="do" name="operation" value=${operation} options=${OPERATIONS} />
-      <${Field} label="to the" name="resource" value=${resource} options=${RESOURCES} />
-      <${Field} label="named" name="name" value=${name} />
+      <${Field} label="User to check" name="user" value=${user} required />
+      <${Field} label="Operation" name="operation" value=${operation} options=${OPERATIONS} />
+      <${Field} label="Resource type" name="resource" value=${resource} options=${RESOURCES} />
+      <${Field} label="Resource name" name="name" value=${name} />
       <button>Explain</button>
     </form>
     <${Failure} of=${failure} />
     ${answer && html`
       <p class="notice ${answer.allowed ? 'good' : 'warning'}" role="status">
-        <b>${answer.allowed ? 'Yes' : 'No'}:</b> ${answer.reason}${answer.remedy && html`<br /><code>${answer.remedy}</code>`}
+        <b>${answer.allowed ? 'Allowed' : 'Denied'}:</b> ${answer.reason}${answer.remedy && html`<br /><code>${answer.remedy}</code>`}
       </p>`}`;
 }
 
@@ -97,9 +97,9 @@ function Rules({ query, version }) {
   return html`
     <${Section} title="ACLs" actions=${html`<${NewRule} />`}>
       <${Failure} of=${failure} />
-      ${rows && html`<${Table} label="ACLs" columns=${RULES} page=${pageOf(rows, query)} id=${row => JSON.stringify(rule(row))}>No ACLs. Super users need none.<//>`}
+      ${rows && html`<${Table} label="ACLs" columns=${RULES} page=${pageOf(rows, query)} id=${row => JSON.stringify(rule(row))}>No ACLs. Super users do not need any.<//>`}
     <//>
-    <${Section} title="Why not?"><${Explain} query=${query} version=${version} /><//>`;
+    <${Section} title="Check a permission"><${Explain} query=${query} version=${version} /><//>`;
 }
 
 export default function Access({ query }) {
@@ -107,7 +107,7 @@ export default function Access({ query }) {
   const version = live.view?.metadata_index;
   const { answer, failure } = useAnswer(() => get('/users'), [version]);
   return html`
-    <${Header} title="Users and ACLs" note="The same for Kafka clients, HTTP and this console." />
+    <${Header} title="Users and ACLs" note="Users and ACLs apply to Kafka clients, the HTTP API and this console." />
     <div class="toolbar"><${Filter} label="Filter by user or resource" query=${query} /></div>
     <${Status} of=${live} />
     <${Section} title="Users" actions=${html`<${Password} label="New user" />`}>
@@ -116,5 +116,5 @@ export default function Access({ query }) {
     <//>
     ${session.has_acls
       ? html`<${Rules} query=${query} version=${version} />`
-      : html`<p class="notice warning">No ACLs decide here: whoever gets in may do everything. <code>bin/milena start --secure</code> turns them on.</p>`}`;
+      : html`<p class="notice warning">Authorization is disabled, so every client that can connect has full access. To enable ACLs, run <code>bin/milena start --secure</code>.</p>`}`;
 }

@@ -1,4 +1,4 @@
-// The nodes, who leads what, and partitions on their way from one to another.
+// Shows the nodes, their partition leadership and the reassignments in progress.
 import { html } from '../lib/html.js';
 import { path } from '../lib/address.js';
 import { ask, get, session, v3 } from '../lib/api.js';
@@ -17,11 +17,11 @@ function role({ node }, metadata) {
 const nodeColumns = (metadata, nowMs) => [
   ...NODE,
   { label: 'Address', cell: ({ address, rack }) => (rack ? `${address} (${rack})` : address) },
-  { label: 'Metadata', cell: row => role(row, metadata) },
-  figure('Leads', 'leads'),
+  { label: 'Quorum role', cell: row => role(row, metadata) },
+  figure('Leaders', 'leads'),
   { label: 'Replicas in sync', isNumber: true, cell: row => `${number(row.in_sync)} of ${number(row.replicas)}` },
   figure('Stored', 'log_bytes', bytes),
-  figure('Up for', 'started_ms', ms => duration(ms && nowMs - ms)),
+  figure('Uptime', 'started_ms', ms => duration(ms && nowMs - ms)),
 ];
 
 const MOVING = [
@@ -30,13 +30,13 @@ const MOVING = [
   REPLICAS,
   actions(({ topic, partition }) => html`
     <${Action} label="Stop" look="plain" title="Stop moving ${topic}-${partition}" onSubmit=${() => ask('DELETE', v3(path`/topics/${topic}/partitions/${partition}/reassignment`))}>
-      <p>It stays on the nodes where it was.</p>
+      <p>This cancels the reassignment. The partition keeps its original replicas.</p>
     <//>`),
 ];
 
 async function elect() {
   const { elected, not_in_sync } = await ask('POST', v3('/leaders:elect'));
-  return `Moved ${count(elected, 'leader')}${not_in_sync ? `; for ${number(not_in_sync)} the preferred replica is not in sync` : ''}`;
+  return `Moved ${count(elected, 'leader')}${not_in_sync ? `; skipped ${number(not_in_sync)} whose preferred replica is not in sync` : ''}`;
 }
 
 export default function Cluster() {
@@ -47,13 +47,13 @@ export default function Cluster() {
     <${Header} title="Cluster" note=${session.cluster_id}>
       ${view && html`
         <${Action} label="Elect preferred leaders" submit="Elect" onSubmit=${elect}>
-          <p>Led by another node than the first of their replicas: ${number(view.partitions_led_elsewhere)} of ${count(view.partitions, 'partition')}. Each goes back to that one, if it is in sync.</p>
+          <p>Not led by the preferred (first) replica: ${number(view.partitions_led_elsewhere)} of ${count(view.partitions, 'partition')}. Leadership moves back to the preferred replica if that replica is in sync.</p>
         <//>`}
     <//>
     <${Status} of=${live} />
     ${view && html`
       <${Table} label="Nodes" columns=${nodeColumns(cluster?.metadata, view.at_ms)} rows=${view.nodes} id=${row => row.node} />
-      <${Section} title="Partitions on the move">
+      <${Section} title="Reassignments in progress">
         <${Table} label="Reassignments" columns=${MOVING} rows=${view.reassignments} id=${row => `${row.topic} ${row.partition}`}>
           None. To move a partition or its leader, choose Move on the page of its <a href="#/topics">topic</a>.
         <//>

@@ -1,4 +1,4 @@
-// One group: how far it is behind, who reads what, and why it rebalances or stands still.
+// Shows a group's lag, members and assignments, and why it rebalances or has stalled.
 import { html } from '../lib/html.js';
 import { go, path } from '../lib/address.js';
 import { ask, v3 } from '../lib/api.js';
@@ -12,24 +12,24 @@ import { Plot } from '../parts/plot.js';
 import { Table, figure, paging } from '../parts/table.js';
 
 function effect({ offset_before: before, offset }) {
-  if (before === null) return 'begins here';
+  if (before === null) return 'starts here';
   const moved = BigInt(offset) - BigInt(before);
-  return moved === 0n ? 'stays' : moved < 0n ? `reads ${number(-moved)} again` : `skips ${number(moved)}`;
+  return moved === 0n ? 'no change' : moved < 0n ? `reads ${number(-moved)} again` : `skips ${number(moved)}`;
 }
 
 const partitionName = row => `${row.topic_name}-${row.partition_id}`;
-const RESET = [{ label: 'Partition', cell: partitionName }, figure('Now', 'offset_before'), figure('Then', 'offset'), { label: 'The group', cell: effect }];
+const RESET = [{ label: 'Partition', cell: partitionName }, figure('Current offset', 'offset_before'), figure('New offset', 'offset'), { label: 'Effect', cell: effect }];
 
 function Reset({ resource }) {
   const reset = async ({ to, topic, partition }, dry_run) => {
-    if (partition && !topic) throw new Error('Name the topic of this partition');
+    if (partition && !topic) throw new Error('Specify the topic of this partition');
     const which = partition ? { partitions: [{ topic_name: topic, partition_id: Number(partition) }] } : topic && { topics: [topic] };
     return (await ask('POST', `${resource}/offsets:reset`, { body: { to: withZone(to), dry_run, ...which } })).offsets;
   };
   const preview = { ask: fields => reset(fields, true), show: rows => html`<${Table} label="New offsets" columns=${RESET} rows=${rows} id=${partitionName} />` };
   return html`
     <${Action} label="Reset offsets" isDangerous preview=${preview} onSubmit=${async fields => `Reset ${count((await reset(fields, false)).length, 'offset')}`}>
-      <${Field} label="To" name="to" value="earliest" required hint="earliest, latest, an offset, or a time: -15m, -3d, 2026-01-31 12:00. A time without a zone is in ${ZONE}." />
+      <${Field} label="To" name="to" value="earliest" required hint="earliest, latest, an offset, or a time: -15m, -3d, 2026-01-31 12:00. The default time zone is ${ZONE}." />
       <div class="fields">
         <${Field} label="Topic" name="topic" placeholder="all" />
         <${Field} label="Partition" name="partition" type="number" min="0" placeholder="all" />
@@ -43,20 +43,20 @@ const nextRecord = ({ topic, partition, offset }) =>
 const partitionColumns = nowMs => [
   { label: 'Topic', sort: 'topic', cell: row => topicLink(row.topic) },
   { label: 'Partition', cell: row => row.partition },
-  { label: 'Read by', cell: row => row.client_id ?? html`<span class="muted">nobody</span>` },
+  { label: 'Consumer', cell: row => row.client_id ?? html`<span class="muted">none</span>` },
   { label: 'Committed', cell: row => ago(row.committed_ms, nowMs) },
   { label: 'Offset', isNumber: true, cell: nextRecord },
-  figure('End', 'end_offset'),
+  figure('End offset', 'end_offset'),
   ...lagColumns(nowMs),
 ];
 
 const MEMBERS = [
-  { label: 'Client', cell: row => html`<span title=${row.member_id}>${row.client_id}</span> ${row.awaited && html`<${Badge} tone="warning">awaited<//>`}` },
+  { label: 'Client', cell: row => html`<span title=${row.member_id}>${row.client_id}</span> ${row.awaited && html`<${Badge} tone="warning">waiting for this member<//>`}` },
   { label: 'Host', cell: row => row.host },
-  { label: 'Reads', cell: ({ reads }) => html`<span class="wraps">${reads.map(each => `${each.topic} ${each.partitions}`).join('; ') || 'nothing'}</span>` },
+  { label: 'Assignment', cell: ({ reads }) => html`<span class="wraps">${reads.map(each => `${each.topic} ${each.partitions}`).join('; ') || 'none'}</span>` },
 ];
 
-const REBALANCES = [{ label: 'When', cell: row => time(row.at_ms) }, { label: 'Because', cell: row => html`<span class="wraps">${row.cause}</span>` }];
+const REBALANCES = [{ label: 'When', cell: row => time(row.at_ms) }, { label: 'Reason', cell: row => html`<span class="wraps">${row.cause}</span>` }];
 
 function Details({ view, query }) {
   const { group, partitions, members, rebalances, at_ms } = view;
@@ -67,7 +67,7 @@ function Details({ view, query }) {
       ['State', words(group.state), group.protocol_type],
       ['Members', number(group.members)],
       ['Lag', lagText(group), group.lag === null ? `${count(group.unknown_lag_partitions, 'partition')} without a valid commit or a leader` : 'records'],
-      ['Behind by', duration(ms.at(-1))],
+      ['Time lag', duration(ms.at(-1))],
     ]} />
     <div class="plots">
       <${Plot} title="Lag in records" times=${times} lines=${[['', records]]} format=${short} />
@@ -75,14 +75,14 @@ function Details({ view, query }) {
     </div>
     <${Section} title="Partitions">
       <${Table} label="Partitions" columns=${partitionColumns(at_ms)} page=${partitions} id=${row => `${row.topic} ${row.partition}`} order=${query.sort ?? 'topic'}>
-        It reads no partition, and has committed no offset.
+        This group has no assigned partitions and no committed offsets.
       <//>
     <//>
     <${Section} title=${members.length < group.members ? `The first ${members.length} members` : 'Members'}>
-      <${Table} label="Members" columns=${MEMBERS} rows=${members} id=${row => row.member_id}>No members now.<//>
+      <${Table} label="Members" columns=${MEMBERS} rows=${members} id=${row => row.member_id}>No active members.<//>
     <//>
     ${rebalances.length > 0 && html`
-      <${Section} title="Last rebalances"><${Table} label="Rebalances" columns=${REBALANCES} rows=${rebalances} id=${row => row.at_ms + row.cause} /><//>`}`;
+      <${Section} title="Recent rebalances"><${Table} label="Rebalances" columns=${REBALANCES} rows=${rebalances} id=${row => row.at_ms + row.cause} /><//>`}`;
 }
 
 export default function Group({ name, query }) {
@@ -92,7 +92,7 @@ export default function Group({ name, query }) {
     <${Header} title=${name} within=${['#/groups', 'Groups']}>
       ${live.view && html`
         <${Reset} resource=${resource} />
-        <${Delete} kind="group" name=${name} onDelete=${() => ask('DELETE', resource).then(() => go('#/groups'))}>Its committed offsets are forgotten.<//>`}
+        <${Delete} kind="group" name=${name} onDelete=${() => ask('DELETE', resource).then(() => go('#/groups'))}>The group's committed offsets will be deleted.<//>`}
     <//>
     <${Status} of=${live} />
     ${live.view && html`<${Details} view=${live.view} query=${query} />`}`;

@@ -1,4 +1,4 @@
-// All groups, however many, and how far each is behind.
+// Lists all groups with their lag, one page at a time.
 import { html } from '../lib/html.js';
 import { count } from '../lib/format.js';
 import { useLive } from '../lib/live.js';
@@ -22,6 +22,6 @@ export default function Groups({ query }) {
     <${Status} of=${live} />
     ${page && html`
       <${Table} label="Groups" columns=${columns(live.view.at_ms)} page=${page} id=${row => row.name} order=${query.sort ?? 'name'}>
-        ${query.filter ? 'No group has that in its name.' : html`No groups yet. One appears with <code>bin/milena consume TOPIC --group NAME</code>`}
+        ${query.filter ? 'No groups match the filter.' : html`No groups yet. To create one, run <code>bin/milena consume TOPIC --group NAME</code>`}
       <//>`}`;
 }

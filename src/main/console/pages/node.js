@@ -1,4 +1,4 @@
-// One node: what it has to work with, and its settings.
+// Shows a node's resources and settings.
 import { html } from '../lib/html.js';
 import { path } from '../lib/address.js';
 import { bytes, cores, count, number } from '../lib/format.js';
@@ -22,13 +22,13 @@ export default function Node({ name, query }) {
   return html`
     <${Header} title="Node ${name}" within=${['#/cluster', 'Cluster']} note=${node?.address} />
     <${Status} of=${live} />
-    ${live.view && !node && html`<p class="notice critical">There is no such node.</p>`}
-    ${node && !node.disks && html`<p class="notice critical">It is ${node.state}, and tells nothing. <a href="#/why">Why, and what suffers from it</a></p>`}
+    ${live.view && !node && html`<p class="notice critical">This node does not exist.</p>`}
+    ${node && !node.disks && html`<p class="notice critical">This node is ${node.state} and is not reporting metrics. <a href="#/why">See the cause and impact</a></p>`}
     ${node?.disks && html`
       <${Figures} of=${[
         ['CPU', cores(node.cores), `of ${count(node.cores_max, 'core')}`],
         ['Heap', bytes(node.heap_bytes), `of ${bytes(node.heap_max_bytes)}`],
-        ['Leads', number(node.leads), `of ${count(node.replicas, 'replica')}`],
+        ['Leaders', number(node.leads), `of ${count(node.replicas, 'replica')}`],
         ['Stored', bytes(node.log_bytes)],
       ]} />
       <${Table} label="Disks" columns=${DISKS} rows=${node.disks} id=${row => row.path} />

@@ -1,4 +1,4 @@
-// Is all well, and how much is going on?
+// Shows the health and load of the cluster.
 import { html } from '../lib/html.js';
 import { byteRate, bytes, cores, count, rate } from '../lib/format.js';
 import { useLive } from '../lib/live.js';
@@ -27,7 +27,7 @@ const COLUMNS = [
 
 function Health({ view: { findings, findings_count, notes_count, at_ms } }) {
   if (!findings_count) {
-    return html`<p class="notice good">All nodes serve, and every partition has its replicas in sync. ${notes_count > 0 && html`<a href="#/why">${count(notes_count, 'note')}</a>`}</p>`;
+    return html`<p class="notice good">All nodes are available and all replicas are in sync. ${notes_count > 0 && html`<a href="#/why">${count(notes_count, 'note')}</a>`}</p>`;
   }
   return html`
     <${Findings} of=${findings} nowMs=${at_ms} hasLinks />
@@ -42,9 +42,9 @@ function Load({ view: { nodes, history } }) {
       ['Records in', rate(sum('records_in'))],
       ['Bytes in', byteRate(sum('bytes_in'))],
       ['Bytes out', byteRate(sum('bytes_out'))],
-      ['Stored', bytes(sum('log_bytes')), 'with replicas'],
+      ['Stored', bytes(sum('log_bytes')), 'including replicas'],
     ]} />
-    <${Section} title="The last hour">
+    <${Section} title="Last hour">
       <div class="plots">
         <${Plot} title="Records" times=${times} lines=${[['in', history.records_in]]} format=${rate} />
         <${Plot} title="Bytes" times=${times} lines=${[['in', history.bytes_in], ['out', history.bytes_out]]} format=${byteRate} />
@@ -58,7 +58,7 @@ function Load({ view: { nodes, history } }) {
 export default function Overview() {
   const live = useLive('/live/cluster');
   const { view } = live;
-  const note = view && [count(view.nodes.length, 'node'), count(view.groups, 'group'), `${count(view.topics, 'topic')}, internal ones included`].join(' · ');
+  const note = view && [count(view.nodes.length, 'node'), count(view.groups, 'group'), `${count(view.topics, 'topic')} (including internal topics)`].join(' · ');
   return html`
     <${Header} title="Overview" note=${note} />
     <${Status} of=${live} />

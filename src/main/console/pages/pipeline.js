@@ -1,4 +1,4 @@
-// One pipeline: its tasks, its topics, and its dead letters by cause.
+// Shows a pipeline's tasks and topics, and its dead letters grouped by cause.
 import { html } from '../lib/html.js';
 import { go, path, search } from '../lib/address.js';
 import { ask, get } from '../lib/api.js';
@@ -11,7 +11,7 @@ import { SendBack } from '../parts/produce.js';
 import { Table, actions, figure } from '../parts/table.js';
 
 const LETTERS_MAX = 200;
-const PARTS = [{ label: 'Part', cell: row => row.name }, { label: 'Worker', cell: row => row.worker }, ...HOW_IT_IS, CAUSE];
+const PARTS = [{ label: 'Name', cell: row => row.name }, { label: 'Worker', cell: row => row.worker }, ...HOW_IT_IS, CAUSE];
 const CAUSES = [
   figure('Records', 'count'),
   { ...CAUSE, label: 'Cause' },
@@ -20,10 +20,10 @@ const CAUSES = [
 
 const header = (record, name) => record.headers?.findLast(({ key }) => key === `__connect.errors.${name}`)?.value ?? '';
 
-/** The innermost one: the others only say at which stage it was. */
+/** Returns the message of the root cause. The outer exceptions only identify the stage that failed. */
 const causeOf = record => header(record, 'exception.stacktrace').split('\nCaused by: ').at(-1).split('\n')[0].replace(/^[\w.$]+: /, '').slice(0, 400);
 
-/** Without the ids and values in which letters of one cause differ, as `connect errors` groups them. */
+/** Returns the cause with IDs and values masked, so that dead letters are grouped in the same way as by `connect errors`. */
 const kindOf = record => causeOf(record).replace(/(?<!\w)'[^']*'|\b\d+\b/g, '*');
 
 function DeadLetters({ of: { name, dead_letter_topic: topic, dead_letters } }) {
@@ -36,8 +36,8 @@ function DeadLetters({ of: { name, dead_letter_topic: topic, dead_letters } }) {
       ${answer && html`<${Table} label="Causes" columns=${CAUSES} rows=${rows.sort((one, other) => other.count - one.count)} id=${row => row.kind}>None.<//>`}
       ${rows.length > 0 && html`
         <p class="muted">
-          ${answer.next && `These are the last ${number(own.length)}. `}One that is sent back undoes later records of its key, and stays listed.${' '}
-          <code>bin/milena connect errors ${name} --retry</code> looks out for that, and takes them off this list.
+          ${answer.next && `Showing the last ${number(own.length)}. `}A record that you send back overrides later records with the same key, and remains in this list.${' '}
+          <code>bin/milena connect errors ${name} --retry</code> checks for such later records and removes retried records from this list.
         </p>`}
     <//>`;
 }
@@ -53,18 +53,18 @@ export default function Pipeline({ name, query: { group } }) {
     <${Header} title=${name} within=${[all, 'Pipelines']} note=${pipeline?.connector && `${pipeline.connector}, a ${pipeline.type}`}>
       ${pipeline && html`
         ${pipeline.parts.some(({ state }) => state === 'PAUSED' || state === 'STOPPED')
-          ? action('Resume', 'It goes on where it was.')
-          : action('Pause', 'It moves no records until it is resumed.')}
-        ${action('Restart', 'Its connector and tasks start anew, and go on where they were.')}
-        ${action('Reset', 'It forgets its offsets, and copies everything again.')}
-        <${Delete} kind="pipeline" name=${name} onDelete=${() => send('DELETE').then(() => go(all))}>Its settings are lost. Its offsets and topics stay.<//>`}
+          ? action('Resume', 'The pipeline continues from where it stopped.')
+          : action('Pause', 'The pipeline stops processing records until you resume it.')}
+        ${action('Restart', 'The connector and its tasks restart and continue from their current offsets.')}
+        ${action('Reset', 'The offsets of the pipeline are deleted, and it copies all data again.')}
+        <${Delete} kind="pipeline" name=${name} onDelete=${() => send('DELETE').then(() => go(all))}>The pipeline's settings will be deleted. Its offsets and topics are retained.<//>`}
     <//>
     <${Status} of=${live} />
-    ${live.view && !pipeline && html`<div class="card empty">No worker runs a pipeline of this name.</div>`}
+    ${live.view && !pipeline && html`<div class="card empty">No worker is running a pipeline with this name.</div>`}
     ${pipeline && html`
       <${Figures} of=${[['State', words(pipeline.state)], ['Rate', rate(pipeline.rate)], ['Records', number(pipeline.records), 'since its tasks started'], ['Skipped', number(pipeline.skipped), 'since it was created']]} />
       ${pipeline.remark && html`<p class="muted"><${Sentence} of=${pipeline.remark} /></p>`}
-      <${Section} title="Tasks"><${Table} label="Tasks" columns=${PARTS} rows=${pipeline.parts} id=${row => row.name}>None has started yet.<//><//>
+      <${Section} title="Tasks"><${Table} label="Tasks" columns=${PARTS} rows=${pipeline.parts} id=${row => row.name}>No task has started yet.<//><//>
       ${pipeline.topics.length > 0 && html`
         <${Section} title="Topics"><p class="links">${pipeline.topics.map(topic => html`<a href=${path`#/topics/${topic}`}>${topic}</a>`)}</p><//>`}
       ${pipeline.dead_letter_topic && html`<${DeadLetters} of=${pipeline} />`}`}`;

@@ -1,4 +1,4 @@
-// The connectors that workers of Kafka Connect run.
+// Lists the connectors that run on Kafka Connect workers.
 import { html } from '../lib/html.js';
 import { count } from '../lib/format.js';
 import { usePolled } from '../lib/live.js';
@@ -27,7 +27,7 @@ export default function Pipelines({ query }) {
     ${live.view && html`
       <${Table} label="Pipelines" columns=${columns} page=${pageOf(pipelines.filter(({ name }) => matches(name, query)), query)} id=${row => row.name}>
         ${workers.length === 0
-          ? html`Pipelines bring data from and into other systems. No worker runs: <code>bin/milena connect start --daemon</code>`
-          : query.filter ? 'No pipeline has that in its name.' : 'No pipelines yet.'}
+          ? html`Pipelines copy data to and from other systems. No worker is running. To start one, run <code>bin/milena connect start --daemon</code>`
+          : query.filter ? 'No pipelines match the filter.' : 'No pipelines yet.'}
       <//>`}`;
 }

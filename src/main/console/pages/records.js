@@ -1,4 +1,4 @@
-// The records of one topic: the newest as they come, or from any place, filtered by the node.
+// Browses a topic's records, either live or from a given offset or time. The node applies the filters.
 import { html, useEffect, useMemo, useRef, useState } from '../lib/html.js';
 import { path, search as asText, setQuery } from '../lib/address.js';
 import { download } from '../lib/api.js';
@@ -14,10 +14,10 @@ import { TopicHeader } from '../parts/topic-header.js';
 
 const DESERIALIZERS = [['', 'Automatic'], ['schema', 'Schema registry'], ['string', 'Text'], ...BINARY_FORMATS];
 
-/** Parameters of the address, and of GET /records alike. */
+/** The search fields. Each name is both a URL parameter of this page and a parameter of GET /records. */
 const FIELDS = [
   { name: 'text', label: 'Text', placeholder: 'anywhere', type: 'search' },
-  { name: 'key', label: 'Key', placeholder: 'exactly' },
+  { name: 'key', label: 'Key', placeholder: 'exact match' },
   { name: 'field', label: 'JSON field', placeholder: 'items[0].price > 42' },
   { name: 'header', label: 'Header', placeholder: 'name=value' },
   { name: 'partition', label: 'Partition', placeholder: 'all', inputmode: 'numeric' },
@@ -34,7 +34,7 @@ function Question({ query }) {
   const submit = event => {
     event.preventDefault();
     const fields = Object.fromEntries(new FormData(form.current));
-    // With its zone, the link means the same time to everybody.
+    // Include the time zone, so that a shared link refers to the same instant for everyone.
     setQuery({ ...fields, from: withZone(fields.from) });
   };
   return html`
@@ -45,17 +45,17 @@ function Question({ query }) {
     </form>`;
 }
 
-/** Never "nothing" for what was not looked at. */
+/** Describes how much was searched, so that a partial search is not mistaken for a complete one. */
 function extent({ searched, remaining, behind, hasJumped, stretches, leftOut, failure }, shown) {
   if (!stretches.length) return failure ? '' : 'Searching…';
   const all = searched + remaining + behind;
   const looked = searched < all ? `${number(searched)} of ${number(all)}` : `all ${number(all)}`;
-  return `${count(shown, 'record')} shown, searched ${looked}${leftOut.length ? ' that can be read' : ''}.${hasJumped ? ' More come than can be shown: pause to read back without a gap.' : ''}`;
+  return `${count(shown, 'record')} shown, searched ${looked}${leftOut.length ? ' in the available partitions' : ''}.${hasJumped ? ' Records are arriving too fast to show them all. Pause to browse without gaps.' : ''}`;
 }
 
 const LeftOut = ({ of }) => of.length > 0 && html`
   <p class="notice warning" role="status">
-    Not searched, for lack of a leader: ${count(of.length, 'partition')} (${of.slice(0, NAMED_MAX).join(', ')}${of.length > NAMED_MAX && ', …'}).
+    Not searched because there is no leader: ${count(of.length, 'partition')} (${of.slice(0, NAMED_MAX).join(', ')}${of.length > NAMED_MAX && ', …'}).
   </p>`;
 
 function Found({ topic, asked, query, view }) {
@@ -80,7 +80,7 @@ function Found({ topic, asked, query, view }) {
   const deadLetters = records.filter(isDeadLetter);
   const save = async as => {
     if (search.failure?.status === 400) throw search.failure;
-    if (leftOut.length) throw new Error('Not all can be downloaded now: search in a partition that has a leader');
+    if (leftOut.length) throw new Error('Cannot download while a partition has no leader. Limit the search to a partition that has one.');
     await download(`${topic}.${as}`, '/stream', { ...asked, topics: topic, from: asked.from || 'earliest', follow: false, as });
     if (records.some(record => record.transaction)) announce('The file includes aborted or pending records, marked in the field "transaction". Select "Committed only" to omit them.');
   };
@@ -96,7 +96,7 @@ function Found({ topic, asked, query, view }) {
       ${!asked.from && html`<button onClick=${() => setPaused(!isPaused)}>${isPaused ? 'Resume' : 'Pause'}</button>`}
       ${deadLetters.length > 0 && html`<${SendBack} label="Send ${number(deadLetters.length)} back" records=${deadLetters} />`}
       ${[['ndjson', 'Download JSON'], ['csv', 'Download CSV']].map(([as, label]) => html`
-        <button title="All that matches, not only what is shown" onClick=${() => save(as).catch(failure => announce(failure.message))}>${label}</button>`)}
+        <button title="Downloads all matching records, including those not shown" onClick=${() => save(as).catch(failure => announce(failure.message))}>${label}</button>`)}
     </div>
     <${Failure} of=${search.failure} />
     <${LeftOut} of=${leftOut} />

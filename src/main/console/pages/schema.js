@@ -1,4 +1,4 @@
-// One subject: its versions, and what a new one must be compatible with.
+// Shows a subject's versions and compatibility level.
 import { html } from '../lib/html.js';
 import { go, path, setQuery } from '../lib/address.js';
 import { ask, get } from '../lib/api.js';
@@ -12,13 +12,13 @@ import { Register, TYPES } from '../parts/register.js';
 import { Table, figure } from '../parts/table.js';
 
 const LEVELS = Object.entries({
-  BACKWARD: 'it reads data of the last version',
-  BACKWARD_TRANSITIVE: 'it reads data of all versions',
-  FORWARD: 'the last version reads its data',
-  FORWARD_TRANSITIVE: 'all versions read its data',
-  FULL: 'both ways, with the last version',
-  FULL_TRANSITIVE: 'both ways, with all versions',
-  NONE: 'anything is taken',
+  BACKWARD: 'can read data written with the previous version',
+  BACKWARD_TRANSITIVE: 'can read data written with all earlier versions',
+  FORWARD: 'the previous version can read its data',
+  FORWARD_TRANSITIVE: 'all earlier versions can read its data',
+  FULL: 'backward and forward with the previous version',
+  FULL_TRANSITIVE: 'backward and forward with all earlier versions',
+  NONE: 'no compatibility check',
 }).map(([level, meaning]) => [level, `${words(level)}: ${meaning}`]);
 
 const REFERENCES = [
@@ -27,7 +27,7 @@ const REFERENCES = [
   figure('Version', 'version'),
 ];
 
-/** The text of a version, followed by all else that makes it a version of its own. */
+/** Returns the text to compare: the schema, followed by the other attributes that distinguish versions. */
 const comparable = ({ schema, schemaType = 'AVRO', references = [], metadata, ruleSet }) => [
   indented(schema).trimEnd(),
   `format: ${TYPES[schemaType]}`,
@@ -56,10 +56,10 @@ export default function Schema({ name, query }) {
     <${Header} title=${name} within=${['#/schemas', 'Schemas']}>
       ${answer && html`
         <${Action} label="Compatibility" submit="Save" onSubmit=${body => ask('PUT', path`/config/${name}`, { body })}>
-          <${Field} label="A new version must be compatible" name="compatibility" value=${config.compatibilityLevel} options=${LEVELS} />
+          <${Field} label="Required compatibility of a new version" name="compatibility" value=${config.compatibilityLevel} options=${LEVELS} />
         <//>
         <${Delete} kind="subject" name=${name} onDelete=${() => ask('DELETE', path`/subjects/${name}`).then(() => go('#/schemas'))}>
-          Its versions are no longer listed. Records that were written with them can still be read.
+          The subject's versions will no longer be listed. Records that were written with them can still be read.
         <//>
         <${Register} label="New version" after=${shown} />`}
     <//>
@@ -69,7 +69,7 @@ export default function Schema({ name, query }) {
       <nav class="tabs" aria-label="Versions">
         ${versions.toReversed().map(each => html`<a href=${path`#/schemas/${name}?version=${each}`} aria-current=${each === shown.version && 'page'}>Version ${each}</a>`)}
       </nav>
-      <${Figures} of=${[['Format', TYPES[shown.schemaType ?? 'AVRO']], ['Id', shown.id], ['Compatibility', words(config.compatibilityLevel)]]} />
+      <${Figures} of=${[['Format', TYPES[shown.schemaType ?? 'AVRO']], ['ID', shown.id], ['Compatibility', words(config.compatibilityLevel)]]} />
       ${versions.length > 1 && html`
         <div class="toolbar">
           <${Field} key=${shown.version} label="Compare with" value=${query.compare ?? ''} onChange=${event => setQuery({ compare: event.target.value })}

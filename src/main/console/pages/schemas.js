@@ -1,4 +1,4 @@
-// The subjects of the schema registry.
+// Lists the subjects in the schema registry.
 import { html } from '../lib/html.js';
 import { path } from '../lib/address.js';
 import { get, url } from '../lib/api.js';
@@ -12,7 +12,7 @@ const COLUMNS = [
   { label: 'Subject', cell: ({ subject }) => html`<a href=${path`#/schemas/${subject}`}>${subject}</a>` },
   { label: 'Format', cell: row => TYPES[row.schemaType ?? 'AVRO'] },
   figure('Latest version', 'version'),
-  figure('Id', 'id', String),
+  figure('ID', 'id', String),
 ];
 
 function Subjects({ names, query }) {
@@ -24,7 +24,7 @@ function Subjects({ names, query }) {
     <${Failure} of=${failure} />
     ${answer && html`
       <${Table} label="Subjects" columns=${COLUMNS} page=${answer} id=${row => row.subject}>
-        ${query.filter ? 'No subject has that in its name.' : html`No schemas yet. Give your serializers <code>schema.registry.url=${url('/').slice(0, -1)}</code>`}
+        ${query.filter ? 'No subjects match the filter.' : html`No schemas yet. Configure your serializers with <code>schema.registry.url=${url('/').slice(0, -1)}</code>`}
       <//>`}`;
 }
 

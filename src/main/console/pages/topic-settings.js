@@ -1,4 +1,4 @@
-// The settings of one topic.
+// Shows and edits a topic's settings.
 import { html } from '../lib/html.js';
 import { path } from '../lib/address.js';
 import { useLive } from '../lib/live.js';

@@ -1,4 +1,4 @@
-// One topic: its partitions and where they are, who writes it and who reads it.
+// Shows a topic's partitions, replicas, producers and consumers.
 import { html } from '../lib/html.js';
 import { go, path } from '../lib/address.js';
 import { ask, session, v3 } from '../lib/api.js';
@@ -15,12 +15,12 @@ function Move({ topic, of: { partition, replicas, removing } }) {
     const resource = v3(path`/topics/${topic}/partitions/${partition}`);
     await ask('PUT', `${resource}/reassignment`, { body: { replicas: nodes.match(/\d+/g).map(Number) } });
     await ask('POST', `${resource}/leader:elect`);
-    return `Partition ${partition} goes to ${nodes}`;
+    return `Reassigning partition ${partition} to ${nodes}`;
   };
   return html`
     <${Action} label="Move" look="plain" title="Move ${topic}-${partition}" onSubmit=${submit}>
-      <${Field} label="Nodes, the leader first" name="nodes" value=${replicas.filter(node => !removing.includes(node)).join(', ')}
-        required pattern="\\s*\\d[\\d,\\s]*" hint="Another order moves only the leader. New nodes copy the log first, while clients go on." />
+      <${Field} label="Replica nodes, leader first" name="nodes" value=${replicas.filter(node => !removing.includes(node)).join(', ')}
+        required pattern="\\s*\\d[\\d,\\s]*" hint="Reordering the nodes changes only the leader. New replicas copy the log first, without interrupting clients." />
     <//>`;
 }
 
@@ -37,10 +37,10 @@ const partitionColumns = topic => [
 
 const clientColumns = nowMs => [
   { label: 'Client', cell: row => row.client_id || '(no id)' },
-  { label: 'Does', cell: row => (row.writes ? 'writes' : 'reads') },
+  { label: 'Activity', cell: row => (row.writes ? 'writes' : 'reads') },
   { label: 'From', cell: ({ user, host }) => (user === 'ANONYMOUS' ? host : `${user} at ${host}`) },
   figure('Rate', 'bytes', byteRate),
-  { label: 'Last records', isNumber: true, cell: row => ago(row.last_ms, nowMs) },
+  { label: 'Last active', isNumber: true, cell: row => ago(row.last_ms, nowMs) },
 ];
 
 const Details = ({ view: { topic, partitions, groups, clients, at_ms } }) => html`
@@ -53,15 +53,15 @@ const Details = ({ view: { topic, partitions, groups, clients, at_ms } }) => htm
   <${Section} title="Partitions">
     <${Table} label="Partitions" columns=${partitionColumns(topic.name)} page=${partitions} id=${row => row.partition} />
   <//>
-  <${Section} title="Groups that read it">
+  <${Section} title="Consumer groups">
     <${Table} label="Groups" columns=${[...GROUP, figure('Members', 'members'), ...lagColumns(at_ms)]} rows=${groups} id=${row => row.name}>
-      No group has committed an offset here.
+      No group has committed an offset for this topic.
     <//>
   <//>
   ${session.may_describe_cluster && html`
     <${Section} title="Clients">
       <${Table} label="Clients" columns=${clientColumns(at_ms)} rows=${clients} id=${row => [row.client_id, row.user, row.host, row.writes].join()}>
-        Nobody has written or read records lately.
+        No client has produced or consumed records recently.
       <//>
     <//>`}`;
 
@@ -72,10 +72,10 @@ export default function Topic({ name, query }) {
   return html`
     <${TopicHeader} name=${name} tab="" live=${live}>
       <${Action} label="Add partitions" onSubmit=${({ all }) => ask('PATCH', resource, { body: { partitions_count: Number(all) } })}>
-        <${Field} label="Partitions in all" name="all" type="number" min=${more} value=${more} required
-          hint="This cannot be undone, and keys then go to other partitions than before." />
+        <${Field} label="Total number of partitions" name="all" type="number" min=${more} value=${more} required
+          hint="This cannot be undone, and it changes which partition each key maps to." />
       <//>
-      <${Delete} kind="topic" name=${name} onDelete=${() => ask('DELETE', resource).then(() => go('#/topics'))}>All its records are deleted for good.<//>
+      <${Delete} kind="topic" name=${name} onDelete=${() => ask('DELETE', resource).then(() => go('#/topics'))}>All records in this topic will be permanently deleted.<//>
     <//>
     ${live.view && html`<${Details} view=${live.view} />`}`;
 }

@@ -1,4 +1,4 @@
-// All topics, however many.
+// Lists all topics, one page at a time.
 import { html } from '../lib/html.js';
 import { go, path } from '../lib/address.js';
 import { ask, v3 } from '../lib/api.js';
@@ -43,7 +43,7 @@ export default function Topics({ query }) {
         <div class="fields">
           <${Field} label="Partitions" name="partitions" type="number" min="1" placeholder="default" />
           <${Field} label="Replicas" name="replicas" type="number" min="1" placeholder="default" />
-          <${Field} label="Old records" name="policy" options=${[['', 'default'], ['delete', 'are deleted'], ['compact', 'are compacted']]} />
+          <${Field} label="Cleanup policy" name="policy" options=${[['', 'default'], ['delete', 'delete'], ['compact', 'compact']]} />
           <${Field} label="Retention" name="retention" placeholder="default, or 3d" pattern="-1|.*[a-z]" title="A duration with a unit, such as 12h or 3d, or -1 for no limit" />
         </div>
       <//>
@@ -52,6 +52,6 @@ export default function Topics({ query }) {
     <${Status} of=${live} />
     ${page && html`
       <${Table} label="Topics" columns=${COLUMNS} page=${page} id=${row => row.name} order=${query.sort ?? 'name'}>
-        ${query.filter ? 'No topic has that in its name.' : html`No topics yet. Make one here, or by <code>echo hello | bin/milena produce greetings</code>`}
+        ${query.filter ? 'No topics match the filter.' : html`No topics yet. Create one here, or run <code>echo hello | bin/milena produce greetings</code>`}
       <//>`}`;
 }

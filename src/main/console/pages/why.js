@@ -1,4 +1,4 @@
-// Every node, partition and group that does not advance.
+// Lists every node, partition and group that is not making progress.
 import { html } from '../lib/html.js';
 import { useLive } from '../lib/live.js';
 import { Findings } from '../parts/findings.js';
@@ -9,9 +9,9 @@ export default function Why({ query }) {
   const live = useLive('/live/findings', paging(query));
   const page = live.view?.findings;
   return html`
-    <${Header} title="Why" note="What does not advance, since when, and what to do about it. The worst comes first." />
+    <${Header} title="Diagnostics" note="Nodes, partitions and groups that are not making progress, with causes and remedies. The most severe are listed first." />
     <div class="toolbar"><${Filter} label="Filter by topic, group or node" query=${query} /></div>
     <${Status} of=${live} />
-    ${page?.total === 0 && html`<div class="card empty">${query.filter ? 'Nothing of that name is held up.' : 'Everything advances.'}</div>`}
+    ${page?.total === 0 && html`<div class="card empty">${query.filter ? 'No findings match the filter.' : 'No problems found.'}</div>`}
     ${page && html`<${Findings} of=${page.rows} nowMs=${live.view.at_ms} hasLinks /><${Pager} page=${page} />`}`;
 }

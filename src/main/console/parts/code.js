@@ -1,14 +1,14 @@
-// Keys, values and schemas as they are. JSON is coloured and indented token by token, never parsed and printed: that would round large
-// integers, and drop a field that is there twice.
+// Displays keys, values and schemas. JSON is coloured and indented token by token, because parsing and printing it would round large
+// integers and drop duplicate fields.
 import { html, useMemo, useState } from '../lib/html.js';
 import { bytes as size, number } from '../lib/format.js';
 
 const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"?|\{\s*\}|\[\s*\]|[{}[\],:]|\s+|[^"{}[\],:\s]+/gs;
 
-/** What has no shape of its own, looks like a space, or turns the text around. A joiner within an emoji is none of these. */
+/** Matches characters that are invisible, look like a space or change the text direction. Joiners within an emoji are excluded. */
 const UNSEEN = /((?![\t\n ]|\u200d\p{Extended_Pictographic})[\p{Cc}\p{Cf}\p{Z}])/u;
 
-/** Beyond these, a page would hang. */
+/** Rendering limits that keep the page responsive. */
 export const COLOURED_MAX = 20_000;
 const DUMPED_MAX = 65_536;
 const DEPTH_MAX = 20;
@@ -37,7 +37,7 @@ export function isJson(text) {
   }
 }
 
-/** JSON with a line for each field; any other text as it is. */
+/** Indents JSON with one field per line. Any other text is returned unchanged. */
 export function indented(text) {
   if (!isJson(text)) return text;
   let depth = 0;
@@ -51,10 +51,10 @@ export function indented(text) {
   });
 }
 
-/** Within a line. */
+/** Renders text inline. */
 export const Text = ({ of }) => html`<bdi dir="ltr">${of.length > COLOURED_MAX ? of : /^\s*[{[]/.test(of) ? coloured(of) : marked(of)}</bdi>`;
 
-/** Splits text into blocks, at line ends where there are any. The browser lays out only the blocks that are in view. */
+/** Splits text into blocks, at line breaks where possible. The browser lays out only the blocks that are in view. */
 function blocks(text) {
   const all = [];
   for (let at = 0, end; at < text.length; at = end) {
@@ -81,13 +81,13 @@ export function Code({ of }) {
 
 export const asHex = bytes => Array.from(bytes, byte => hex(byte)).join(' ');
 
-/** As hexdump -C shows them. */
+/** Renders bytes in the style of hexdump -C. */
 export function Bytes({ of }) {
   const lines = [];
   for (let at = 0; at < Math.min(of.length, DUMPED_MAX); at += 16) {
     const row = of.subarray(at, at + 16);
     lines.push(`${hex(at, 6)}  ${asHex(row).padEnd(47)}  ${String.fromCharCode(...row).replace(/[^ -~]/g, '.')}`);
   }
-  if (of.length > DUMPED_MAX) lines.push(`and ${size(of.length - DUMPED_MAX)} more, which a download has`);
+  if (of.length > DUMPED_MAX) lines.push(`and ${size(of.length - DUMPED_MAX)} more (download the record to see all of it)`);
   return html`<pre class="bytes" tabindex="0">${lines.join('\n')}</pre>`;
 }

@@ -1,4 +1,4 @@
-// Columns that tables of several pages have.
+// Table columns that several pages share.
 import { html } from '../lib/html.js';
 import { path } from '../lib/address.js';
 import { duration, number, words } from '../lib/format.js';
@@ -19,19 +19,19 @@ function Replica({ node, of: { in_sync, adding, removing } }) {
 
 export const REPLICAS = { label: 'Replicas', cell: row => row.replicas.map(node => html`<${Replica} node=${node} of=${row} />`) };
 
-/** How long the oldest unread record has waited, in milliseconds; null where that is not known. */
+/** Returns the age of the oldest unread record in milliseconds, or null if it is unknown. */
 export const lagMs = ({ lag, oldest_ms }, nowMs) => (lag === 0 ? 0 : lag === null || oldest_ms === null ? null : Math.max(0, nowMs - oldest_ms));
 
-/** The lag of a partition or a group. Where it is unknown in some partitions, the others give a lower bound. */
+/** Formats the lag of a partition or group. If the lag of some partitions is unknown, the others give a lower bound. */
 export const lagText = ({ lag, known_lag }) => (lag !== null ? number(lag) : known_lag ? `at least ${number(known_lag)}` : 'unknown');
 
 export const lagColumns = nowMs => [
   { ...sorted(figure('Lag', 'lag')), cell: row => (row.lag === null ? html`<${Badge} tone="warning">${lagText(row)}<//>` : figure('Lag', 'lag').cell(row)) },
-  { label: 'Behind by', isNumber: true, cell: row => html`<span class=${row.lag ? '' : 'muted'}>${duration(lagMs(row, nowMs))}</span>` },
+  { label: 'Time lag', isNumber: true, cell: row => html`<span class=${row.lag ? '' : 'muted'}>${duration(lagMs(row, nowMs))}</span>` },
 ];
 
 export function GroupState({ of: { state, finding } }) {
-  if (finding && finding.severity !== 'note') return html`<${Badge} tone=${finding.severity}>${words(state)}, needs a look<//>`;
+  if (finding && finding.severity !== 'note') return html`<${Badge} tone=${finding.severity}>${words(state)}, needs attention<//>`;
   return html`<${Badge} tone=${{ Stable: 'good', Empty: '' }[state] ?? 'warning'}>${words(state)}<//>`;
 }
 

@@ -1,4 +1,4 @@
-// The lines that differ between two texts, found by jsdiff, which is loaded on first use.
+// Shows a line diff of two texts. It uses jsdiff, which is loaded on first use.
 import { html, load } from '../lib/html.js';
 import { count } from '../lib/format.js';
 import { useAnswer } from '../lib/live.js';

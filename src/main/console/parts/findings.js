@@ -1,4 +1,4 @@
-// What does not advance: the cause, since when, and what to do. The sentences are the node's.
+// Lists diagnostic findings, each with its cause, start time and remedy. The node supplies the text.
 import { html } from '../lib/html.js';
 import { path } from '../lib/address.js';
 import { ago, number, time } from '../lib/format.js';

@@ -1,11 +1,11 @@
-// Everything that changes something: a button, its dialog, and the node's answer if that is a refusal.
+// Components for operations that modify the cluster: a button, its dialog, and the error message if the node rejects the request.
 import { html, useId, useLayoutEffect, useRef, useState } from '../lib/html.js';
 import { session } from '../lib/api.js';
 import { Failure } from './layout.js';
 
-/** An input with its label; with `options` ([value, label] each) a choice, with `rows` several lines. */
+/** A labelled input. With `options` (pairs of [value, label]) it is a select, and with `rows` a text area. */
 export function Field({ label, hint, options, value, ...rest }) {
-  const initial = useRef(value).current; // What the user types stays while the page moves on.
+  const initial = useRef(value).current; // Live updates of the page must not overwrite the user's input.
   const Input = rest.rows ? 'textarea' : 'input';
   return html`
     <label class="field">
@@ -21,7 +21,7 @@ export function Field({ label, hint, options, value, ...rest }) {
  * @param {object} properties
  * @param {(fields: object, previewed: any) => Promise} properties.onSubmit
  * @param {{ask: (fields: object) => Promise, show: (answer) => any, label?: string, isRefusal?: (answer) => boolean}} [properties.preview]
- *   is shown first, and anew after each change or refusal
+ *   a preview that is shown before the form can be submitted, and is required again after each edit or rejection
  */
 export function Form({ submit, isDangerous, onSubmit, onCancel, preview, children }) {
   const [{ isBusy, failure, previewed }, setState] = useState({});
@@ -52,7 +52,7 @@ export function Form({ submit, isDangerous, onSubmit, onCancel, preview, childre
     </form>`;
 }
 
-/** Says for a moment that something is done. */
+/** Shows a notification for five seconds. */
 export function announce(text) {
   const toast = document.getElementById('toast');
   toast.textContent = text;
@@ -76,7 +76,7 @@ function Dialog({ title, onClose, onSubmit, ...form }) {
     </dialog>`;
 }
 
-/** A button that opens a {@link Form} in a dialog. A text that `onSubmit` yields is announced. `onOpen` is awaited first. */
+/** A button that opens a {@link Form} in a dialog. If `onSubmit` returns a string, it is shown as a notification. `onOpen` is awaited first. */
 export function Action({ label, look, title = label, submit = label, onOpen, ...form }) {
   const [isOpen, setOpen] = useState(false);
   return !session.read_only && html`
@@ -84,10 +84,10 @@ export function Action({ label, look, title = label, submit = label, onOpen, ...
     ${isOpen && html`<${Dialog} title=${title} submit=${submit} ...${form} onClose=${() => setOpen(false)} />`}`;
 }
 
-/** Deletes nothing before its name was typed. Children say what is lost. */
+/** A delete button that requires the user to type the resource's name. The children describe what will be lost. */
 export function Delete({ kind, name, look, onDelete, children }) {
   const confirm = async fields => {
-    if (fields.name !== name) throw new Error(`That is not the name of this ${kind}: nothing was deleted`);
+    if (fields.name !== name) throw new Error(`The name does not match this ${kind}, so nothing was deleted`);
     await onDelete();
     return `Deleted ${kind} ${name}`;
   };

@@ -1,8 +1,8 @@
-// What every page is built of.
+// Layout components that all pages share.
 import { html, useEffect } from '../lib/html.js';
 import { time } from '../lib/format.js';
 
-/** A page's title, the list that it is `within` as [address, label], and its actions as children. */
+/** A page header. `within` is the parent page as [URL, label], and the children are the page's actions. */
 export function Header({ title, within, note, children }) {
   useEffect(() => {
     document.title = `${title} · Milena`;
@@ -33,14 +33,14 @@ export const Figures = ({ of }) => html`
 /** @param {{tone?: 'good'|'warning'|'critical'}} properties */
 export const Badge = ({ tone = '', children }) => html`<span class="badge ${tone}">${children}</span>`;
 
-/** Text whose `backticks` are code. */
+/** Renders text, formatting the parts in `backticks` as code. */
 export const Prose = ({ of }) => of.split('`').map((part, i) => (i % 2 ? html`<code>${part}</code>` : part));
 
 export const Failure = ({ of }) => of && html`<p class="notice critical" role="alert">${of.message}</p>`;
 
-/** What keeps a live view from being whole and current, if anything. */
+/** Shows a notice if a live view is loading, has failed, or is stale or incomplete. */
 export function Status({ of: { view, failure } }) {
   if (!view) return failure ? html`<${Failure} of=${failure} />` : html`<p class="loading" role="status">Loading…</p>`;
-  if (failure) return html`<p class="notice warning" role="alert">${failure.message}. This is how it was at ${time(view.at_ms)}; trying again.</p>`;
-  return !view.complete && html`<p class="notice warning" role="status">Not every node has told all it has: some figures and groups may be missing.</p>`;
+  if (failure) return html`<p class="notice warning" role="alert">${failure.message}. Showing data from ${time(view.at_ms)} and retrying.</p>`;
+  return !view.complete && html`<p class="notice warning" role="status">Not all nodes have sent a complete report. Some metrics and groups may be missing.</p>`;
 }

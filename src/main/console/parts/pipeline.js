@@ -1,4 +1,4 @@
-// What both pages of pipelines show, and the form for a new one. `group` in the address names other workers than the usual.
+// Components that both pipeline pages share, and the form for a new pipeline. The `group` URL parameter selects a non-default worker group.
 import { html, useState } from '../lib/html.js';
 import { go, path, search } from '../lib/address.js';
 import { ask, get } from '../lib/api.js';
@@ -10,16 +10,16 @@ import { Badge, Failure, Prose } from './layout.js';
 import { figure } from './table.js';
 
 const TONES = { RUNNING: 'good', WAITING: 'warning', RETRYING: 'warning', REFUSED: 'critical', FAILED: 'critical', GOOD: 'good', WARNING: 'warning', FAULT: 'critical' };
-const STEPS = { SETTINGS: 'Settings', VALUES: 'Values', TOPICS: 'Topics and rights', LOGIN: 'Login', RECORDS: 'Records' };
+const STEPS = { SETTINGS: 'Settings', VALUES: 'Values', TOPICS: 'Topics and permissions', LOGIN: 'Authentication', RECORDS: 'Records' };
 
 export const State = ({ of }) => html`<${Badge} tone=${TONES[of]}>${words(of)}<//>`;
 
-/** Workers write for the command line, where commands stand in quotes. */
+/** Renders a message from a worker. These messages are written for the CLI and quote commands, which are shown as code here. */
 export const Sentence = ({ of }) => html`<span class="wraps sentence"><${Prose} of=${of.replace(/'(bin\/milena [^']*)'/g, '`$1`')} /></span>`;
 
-/** Columns for pipelines, and for their tasks. */
+/** The status columns of pipelines and their tasks. */
 export const HOW_IT_IS = [{ label: 'State', cell: row => html`<${State} of=${row.state} />` }, figure('Records', 'records'), figure('Rate', 'rate', rate)];
-export const CAUSE = { label: 'Last cause', cell: row => html`<${Sentence} of=${row.cause} />` };
+export const CAUSE = { label: 'Last error', cell: row => html`<${Sentence} of=${row.cause} />` };
 
 export const addressOf = (name, group) => path`#/pipelines/${name}` + search({ group });
 
@@ -49,11 +49,11 @@ function Settings({ group }) {
   if (!answer) return html`<${Failure} of=${failure} />`;
   const example = answer.examples.find(each => (chosen ? each.name === chosen : each.installed)) ?? answer.examples[0];
   return html`
-    <${Field} label="Begin with" value=${example.name} onChange=${event => choose(event.target.value)}
+    <${Field} label="Template" value=${example.name} onChange=${event => choose(event.target.value)}
       options=${answer.examples.map(({ name, purpose }) => [name, `${name}: ${purpose}`])}
-      hint=${!example.installed && html`No worker has it yet: <code>bin/milena connect install ${example.name}</code>`} />
+      hint=${!example.installed && html`No worker has this connector. To install it, run <code>bin/milena connect install ${example.name}</code>`} />
     <${Field} key=${example.name} label="Settings" name="text" value=${example.text} rows="10" required
-      hint="The same text as in a file NAME.properties. A dry run writes nothing, and may take some seconds." />`;
+      hint="Use the format of a NAME.properties file. A dry run writes nothing and may take a few seconds." />`;
 }
 
 export function NewPipeline({ group }) {

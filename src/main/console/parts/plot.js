@@ -1,4 +1,4 @@
-// Figures over time, drawn by uPlot, which is loaded only once a page has shown everything else.
+// Time series charts, drawn by uPlot. The library is loaded only after the rest of the page has rendered.
 import { html, load, useEffect, useRef, useState } from '../lib/html.js';
 import { time, timestamp } from '../lib/format.js';
 

@@ -1,4 +1,4 @@
-// The ways to write from the console: a new record, one again, a tombstone, and dead letters back to where they came from.
+// Forms that produce records: a new record, a copy of a record, a tombstone, and dead letters sent back to their source topic.
 import { html, useState } from '../lib/html.js';
 import { path } from '../lib/address.js';
 import { ask, get, v3 } from '../lib/api.js';
@@ -13,22 +13,22 @@ export const BINARY_FORMATS = [
   ['uuid', 'UUID (16 bytes)'], ['hex', 'Hexadecimal'], ['base64', 'Bytes in Base64'],
 ];
 
-/** An input cannot hold a carriage return, and that of a key no line break at all: two formats keep them. */
-const FORMATS = [['string', 'Text or JSON'], ['crlf', 'Text with CR LF line ends'], ['escaped', 'Text in quotes, with \\n escapes'], ...BINARY_FORMATS];
+/** Form fields cannot hold a carriage return, and the key field cannot hold any line break. The crlf and escaped formats preserve them. */
+const FORMATS = [['string', 'Text or JSON'], ['crlf', 'Text with CRLF line endings'], ['escaped', 'Text in quotes, with \\n escapes'], ...BINARY_FORMATS];
 
-/** The bytes of the key or value of a record, or of a header; null where it has none. */
+/** Returns the key or value of a record or header in Base64, or null if it is null. */
 export const base64Of = (record, part) => record[`${part}Base64`] ?? (record[part] === null ? null : toBase64(record[part]));
 
-/** As Kafka Connect, Kafka Streams and Spring mark them. */
+/** Checks for the headers that Kafka Connect, Kafka Streams and Spring add to dead letters. */
 export const isDeadLetter = record => record.headers?.some(({ key }) => /^(__(connect|streams)\.errors\.topic|(kafka_dlt-|kafka_|x-)original-topic|(dead-letter|delayed-retry)-topic)$/.test(key));
 
-/** The format of a schema is the JSON field that names it in a request. */
+/** Checks whether a format refers to a schema. Such a format is the JSON field that identifies the schema in a produce request. */
 const isSchema = format => format.startsWith('"');
 
-/** A key or value of a request, as JSON text: what the user wrote is not parsed, or large integers would be rounded. */
+/** Returns a key or value of a produce request as JSON text. The user's JSON is embedded verbatim so that large integers are not rounded. */
 function data(format, text) {
   if (isSchema(format)) {
-    if (!isJson(text)) throw new Error('What is to be written by a schema must be JSON');
+    if (!isJson(text)) throw new Error('Data that is serialized with a schema must be valid JSON');
     return `{"serializer": "schema", ${format}, "data": ${text}}`;
   }
   if (format === 'crlf') return data('string', text.replace(/\r?\n/g, '\r\n'));
@@ -37,18 +37,18 @@ function data(format, text) {
   return data('string', JSON.parse(text));
 }
 
-/** The schemas of a topic's keys or values as [format, label]: that of the copied record first, then those of its subjects. */
+/** Returns the schemas for a topic's keys or values as [format, label]: first the copied record's schema, then the topic's subjects. */
 function schemasOf(part, topic, subjects, decoded) {
   const id = decoded[`${part}Schema`]?.id;
   const byRecordName = subject => part === 'value' && /^(?!(key|value)$)[\w.]+$/.test(subject.slice(topic.length + 1));
   return [
-    ...(id === undefined ? [] : [[`"schema_id": ${id}`, `JSON, by schema ${id}`]]),
+    ...(id === undefined ? [] : [[`"schema_id": ${id}`, `JSON with schema ${id}`]]),
     ...[...subjects.filter(subject => subject === `${topic}-${part}`), ...subjects.filter(byRecordName)]
-      .map(subject => [`"subject": ${JSON.stringify(subject)}`, `JSON, by schema ${subject}`]),
+      .map(subject => [`"subject": ${JSON.stringify(subject)}`, `JSON with schema ${subject}`]),
   ];
 }
 
-/** The format and the text with which the form begins for a key or value. Together they represent exactly its bytes. */
+/** Returns the initial format and text of a key or value in the form. Together they represent its bytes exactly. */
 function editable(part, decoded, schemas) {
   const text = decoded[part] ?? '';
   if (decoded[`${part}Schema`] || (!text && !(`${part}Base64` in decoded))) return [schemas[0]?.[0] ?? 'string', text];
@@ -58,7 +58,7 @@ function editable(part, decoded, schemas) {
   return part === 'value' && !/\r(?!\n)|(?<!\r)\n/.test(text) ? ['crlf', text.replaceAll('\r', '')] : ['escaped', JSON.stringify(text)];
 }
 
-/** A header as a line of the form: `name` without a value, and `name=base64:...` with one that a line cannot hold. */
+/** Formats a header as one line of the form: `name` for a null value, and `name=base64:...` for a value that is not single-line text. */
 function headerLine(header) {
   const isText = typeof header.value === 'string' && !/^base64:|\p{Cc}/u.test(header.value);
   const value = header.value === null ? '' : `=${isText ? header.value : `base64:${base64Of(header, 'value')}`}`;
@@ -77,13 +77,13 @@ async function produce(topic, { partition, key, value, headers = [] }) {
   return `Written to partition ${receipt.partition_id} at offset ${receipt.offset}`;
 }
 
-/** A form for a record; one that is given, `raw` and `decoded`, is what it begins with. */
+/** A form that produces a record. If `raw` and `decoded` are given, the form is prefilled with that record. */
 export function Produce({ topic, label, look, raw = {}, decoded = {} }) {
   const [subjects, setSubjects] = useState([]);
   const [chosen, setChosen] = useState({});
   const open = async () => {
     setChosen({});
-    await get('/subjects', { subjectPrefix: `${topic}-` }).then(setSubjects, failure => announce(`The topic's schemas are unknown: ${failure.message}`));
+    await get('/subjects', { subjectPrefix: `${topic}-` }).then(setSubjects, failure => announce(`Could not load the topic's schemas: ${failure.message}`));
   };
   const [key, value] = ['key', 'value'].map(part => {
     const schemas = schemasOf(part, topic, subjects, decoded);
@@ -100,7 +100,7 @@ export function Produce({ topic, label, look, raw = {}, decoded = {} }) {
   const kept = (raw.headers ?? []).map(header => [headerLine(header), { name: header.key, value: base64Of(header, 'value') }]);
   const header = line => new Map(kept).get(line) ?? parseHeader(line);
   const formatField = ({ part, schemas, format }) => html`
-    <${Field} label="The ${part} is" name="${part}Format" value=${format} options=${[...schemas, ...FORMATS]}
+    <${Field} label="Format of the ${part}" name="${part}Format" value=${format} options=${[...schemas, ...FORMATS]}
       onChange=${event => setChosen({ ...chosen, [part]: event.target.value })} />`;
   const warning = ({ part, schemas, format }) => schemas.length > 0 && !isSchema(chosen[part] ?? format) && html`
     <p class="notice warning" role="alert">The ${part}s of this topic have a schema. Consumers that expect it will fail on a ${part} in this format.</p>`;
@@ -114,13 +114,13 @@ export function Produce({ topic, label, look, raw = {}, decoded = {} }) {
     <${Action} label=${label} look=${look} title="Produce to ${topic}" submit="Produce" onOpen=${open} onSubmit=${submit}>
       <${Field} label="Key" name="key" value=${key.text} placeholder="none" />
       <${Field} label="Value" name="value" value=${value.text} rows="7" />
-      <label class="check"><input type="checkbox" name="tombstone" defaultChecked=${raw.value === null} />No value: a tombstone</label>
+      <label class="check"><input type="checkbox" name="tombstone" defaultChecked=${raw.value === null} />Null value (tombstone)</label>
       <div class="fields">
         ${[key, value].map(formatField)}
         <${Field} label="Partition" name="partition" value=${raw.partition} type="number" min="0" placeholder="by key" />
       </div>
       ${[key, value].map(warning)}
-      <${Field} label="Headers" name="headers" value=${kept.map(([line]) => line).join('\n')} rows="2" placeholder="name=value or name=base64:AAAAKg==, one a line" />
+      <${Field} label="Headers" name="headers" value=${kept.map(([line]) => line).join('\n')} rows="2" placeholder="name=value or name=base64:AAAAKg==, one per line" />
     <//>`;
 }
 
@@ -128,7 +128,7 @@ export function Tombstone({ record }) {
   const submit = () => produce(record.topic, { partition: record.partition, key: data('base64', base64Of(record, 'key')), value: null });
   return html`
     <${Action} label="Tombstone" title="Write a tombstone for this key" submit="Write tombstone" isDangerous onSubmit=${submit}>
-      <p>A record with this key and no value goes to partition ${record.partition}. Where the topic is compacted, that deletes the key.</p>
+      <p>This writes a record with this key and a null value to partition ${record.partition}. If the topic is compacted, the tombstone deletes the key.</p>
     <//>`;
 }
 
@@ -145,17 +145,17 @@ export function ProduceAgain({ record }) {
   };
   return html`
     <${Action} label="Produce again" onSubmit=${submit}>
-      <p>The same key, value and headers go to the end of partition ${record.partition} once more, byte for byte.</p>
+      <p>This appends an exact copy of the key, value and headers to partition ${record.partition}.</p>
     <//>`;
 }
 
 const RETURNED = [
   { label: 'Record', cell: row => `${row.partition} · ${row.offset}` },
-  { label: 'Goes to', cell: ({ to }) => (to ? `${to.topic}-${to.partition}` : 'nowhere') },
-  { label: 'What went wrong', cell: row => html`<span class="wraps">${row.error ?? row.cause}</span>` },
+  { label: 'Destination', cell: ({ to }) => (to ? `${to.topic}-${to.partition}` : 'none') },
+  { label: 'Error', cell: row => html`<span class="wraps">${row.error ?? row.cause}</span>` },
 ];
 
-/** Sends those that the preview has shown, whatever has come since. */
+/** Sends dead letters back to their source. Only the previewed records are sent, even if more have arrived since. */
 export function SendBack({ label, records }) {
   const { topic } = records[0];
   const preview = {
@@ -166,10 +166,10 @@ export function SendBack({ label, records }) {
     const sent = await resend(topic, previewed, 'origin', false);
     const refused = sent.filter(each => each.error);
     const done = `Sent ${count(sent.length - refused.length, 'record')} back`;
-    return refused.length ? `${done}, but not ${refused.length}: ${refused[0].error}` : done;
+    return refused.length ? `${done}; ${refused.length} failed: ${refused[0].error}` : done;
   };
   return html`
     <${Action} label=${label} title="Send dead letters back" submit="Send back" preview=${preview} onSubmit=${submit}>
-      <p>Each goes to the end of the partition that it came from, where all readers get it again. There it is the newest record of its key. It stays here, too.</p>
+      <p>Each record is appended to its source partition, where all consumers receive it again and it becomes the latest record for its key. It also remains in this topic.</p>
     <//>`;
 }

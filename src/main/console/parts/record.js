@@ -1,4 +1,4 @@
-// One record: a line, and all of it when that is opened.
+// Displays a record as a summary line that expands to the full record.
 import { html, useMemo, useState } from '../lib/html.js';
 import { path } from '../lib/address.js';
 import { bytes, fromBase64, timestamp, words } from '../lib/format.js';
@@ -12,10 +12,10 @@ const LINE_MAX = 200;
 
 const TRANSACTIONS = {
   aborted: 'Its transaction was aborted. Consumers with isolation.level=read_committed never see it.',
-  pending: 'Its transaction, or an earlier one, was still open when it was listed. Consumers with isolation.level=read_committed wait for the outcome.',
+  pending: 'Its transaction, or an earlier one, was still open when this record was fetched. Consumers with isolation.level=read_committed wait for the outcome.',
 };
 
-/** The key or value of a record, or of a header, within a line. */
+/** Renders the key or value of a record or header inline. */
 function Short({ of, part, length = LINE_MAX }) {
   const base64 = of[`${part}Base64`];
   if (base64 !== undefined) return html`<span class="literal">${asHex(fromBase64(base64).subarray(0, length / 3))}</span>`;
@@ -25,11 +25,11 @@ function Short({ of, part, length = LINE_MAX }) {
 
 const bytesOf = (record, part) => (record[`${part}Base64`] === undefined ? new TextEncoder().encode(record[part] ?? '') : fromBase64(record[`${part}Base64`]));
 
-/** A key or value in a record's line, with the deserializer that made it, or the reason why the chosen one failed. */
+/** Renders a key or value in the summary line, with the name of its deserializer or a badge if deserialization failed. */
 const Labelled = ({ of, part }) => html`
   ${of[`${part}Error`] && html`<${Badge} tone="warning">not decoded<//> `}<${Short} of=${of} part=${part} />${of[`${part}Format`] && html` <small>${of[`${part}Format`]}</small>`}`;
 
-/** Binary integers are recognized by the rule that the node applies to keys and values. */
+/** Renders a header value. Binary integers are detected by the same rule that the node applies to keys and values. */
 function HeaderValue({ of }) {
   const all = bytesOf(of, 'value');
   if ((all.length === 4 || all.length === 8) && (all[0] === 0 || all[0] === 0xff)) {
@@ -40,7 +40,7 @@ function HeaderValue({ of }) {
   return of.value ? html`<${Code} of=${of.value} />` : html`<${Bytes} of=${all} />`;
 }
 
-/** The key or value in each way that it can be read. */
+/** Renders a key or value, with a button for each format in which it can be displayed. */
 function Part({ part, raw, decoded }) {
   const schema = decoded[`${part}Schema`];
   const format = decoded[`${part}Format`];

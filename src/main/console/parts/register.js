@@ -1,4 +1,4 @@
-// A new schema, or a new version of one. The registry says why, if it is not compatible.
+// The form that registers a schema or a new version. If the schema is incompatible, the registry's error explains why.
 import { html } from '../lib/html.js';
 import { go, path } from '../lib/address.js';
 import { ask } from '../lib/api.js';
@@ -7,7 +7,7 @@ import { Action, Field } from './form.js';
 
 export const TYPES = { AVRO: 'Avro', PROTOBUF: 'Protobuf', JSON: 'JSON Schema' };
 
-/** @param {{label: string, after?: object}} properties `after` is the version to begin with, whose references are kept */
+/** @param {{label: string, after?: object}} properties `after` is the version that prefills the form; its references are retained */
 export function Register({ label, after }) {
   const submit = async ({ subject = after.subject, schemaType, schema }) => {
     const { id } = await ask('POST', path`/subjects/${subject}/versions`, { body: { schemaType, schema, references: after?.references } });
@@ -16,7 +16,7 @@ export function Register({ label, after }) {
   };
   return html`
     <${Action} label=${label} look="primary" submit="Register" onSubmit=${submit}>
-      ${!after && html`<${Field} label="Subject" name="subject" required hint="For the values of the topic orders: orders-value" />`}
+      ${!after && html`<${Field} label="Subject" name="subject" required hint="For example, orders-value for the values of the topic orders" />`}
       <${Field} label="Schema" name="schema" value=${after && indented(after.schema)} rows="14" required />
       <${Field} label="Format" name="schemaType" value=${after?.schemaType} options=${Object.entries(TYPES)} />
     <//>`;

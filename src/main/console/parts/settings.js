@@ -1,4 +1,4 @@
-// The settings of a topic or a node, each with Kafka's documentation, changed in place.
+// Lists the settings of a topic or node with their Kafka documentation, and edits them inline.
 import { html, useLayoutEffect, useRef, useState } from '../lib/html.js';
 import { path } from '../lib/address.js';
 import { ask, get, session, v3 } from '../lib/api.js';
@@ -12,15 +12,15 @@ const SOURCES = {
   DYNAMIC_TOPIC_CONFIG: 'set for this topic',
   DYNAMIC_BROKER_CONFIG: 'set for this node',
   DYNAMIC_DEFAULT_BROKER_CONFIG: 'set for all nodes',
-  STATIC_BROKER_CONFIG: 'set at the start',
+  STATIC_BROKER_CONFIG: 'set at startup',
 };
 
-/** Kafka writes its documentation in HTML. */
+/** Converts Kafka's HTML documentation to plain text. */
 const plain = documentation => (documentation ?? '').replace(/<\/?code>/g, '`').replace(/<\/?a\b[^>]*>/g, '').replace(/<\/?[a-z][^>]*>/g, ' ');
 
 const UNITS_MS = { ms: 1, seconds: 1000, minutes: 6e4, hours: 36e5 };
 
-/** 604800000 as "7 days". */
+/** Formats a duration or size with its unit, for example 604800000 as "7 days". */
 function inUnits({ name, value }) {
   const amount = value * (UNITS_MS[name.split('.').at(-1)] ?? 1);
   if (!(amount >= 1000 && amount < Number.MAX_SAFE_INTEGER)) return null;
@@ -42,8 +42,8 @@ function Setting({ setting, scopes }) {
   const form = html`
     <${Form} submit="Save" onCancel=${() => setEdited(false)} onSubmit=${fields => change('PUT', fields.scope ?? scopes[0].path, { value: fields.value })}>
       <${Field} label="New value" name="value" value=${value} type=${setting.is_sensitive ? 'password' : 'text'}
-        hint=${name.endsWith('.ms') && 'Milliseconds, or with units: 30s, 15m, 12h, 3d'} />
-      ${scopes.length > 1 && html`<${Field} label="For" name="scope" value=${setIn?.path} options=${scopes.map(scope => [scope.path, scope.label])} />`}
+        hint=${name.endsWith('.ms') && 'Milliseconds, or a duration such as 30s, 15m, 12h, 3d'} />
+      ${scopes.length > 1 && html`<${Field} label="Apply to" name="scope" value=${setIn?.path} options=${scopes.map(scope => [scope.path, scope.label])} />`}
     <//>`;
   return html`
     <li ref=${element} onKeyDown=${event => event.key === 'Escape' && isEdited && setEdited(false)}>
@@ -57,7 +57,7 @@ function Setting({ setting, scopes }) {
           ${!setting.is_read_only && !session.read_only && html`<button class="plain" aria-label="Change ${name}" onClick=${() => setEdited(true)}>Change</button>`}
           ${setIn && html`
             <${Action} label="Unset" look="plain" title="Unset ${name}" onSubmit=${() => change('DELETE', setIn.path)}>
-              <p>It then is ${inherited ? html`<code>${inherited.value}</code>, from <code>${inherited.name}</code>` : 'the default'}.</p>
+              <p>The value reverts to ${inherited ? html`<code>${inherited.value}</code>, from <code>${inherited.name}</code>` : 'the default'}.</p>
             <//>`}
         </div>`}
     </li>`;
@@ -65,16 +65,16 @@ function Setting({ setting, scopes }) {
 
 /**
  * @param {object} properties
- * @param {{path: string, source: string, label?: string}[]} properties.scopes where values can be set; the first is what is shown
- * @param {number} properties.version changes when settings may have
+ * @param {{path: string, source: string, label?: string}[]} properties.scopes the levels at which values can be set; the first one is displayed
+ * @param {number} properties.version changes whenever the settings may have changed
  */
 export function Settings({ scopes, version, query }) {
   const { answer, failure } = useAnswer(() => get(v3(scopes[0].path), { include_documentation: true }), [version]);
   const shown = answer?.data.filter(each => matches(each.name, query) && !(query.set && each.is_default));
   return html`
-    <div class="toolbar"><${Filter} label="Filter settings" query=${query} /><${Switch} name="set" query=${query}>Only what is set<//></div>
+    <div class="toolbar"><${Filter} label="Filter settings" query=${query} /><${Switch} name="set" query=${query}>Hide defaults<//></div>
     <${Failure} of=${failure} />
     ${shown && (shown.length
       ? html`<ul class="card settings">${shown.map(each => html`<${Setting} key=${each.name} setting=${each} scopes=${scopes} />`)}</ul>`
-      : html`<div class="card empty">No such setting.</div>`)}`;
+      : html`<div class="card empty">No matching settings.</div>`)}`;
 }

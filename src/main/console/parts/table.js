@@ -1,23 +1,23 @@
-// All lists. Filter, order and page are in the address, and mostly the node's work.
+// Tables and their controls. The filter, sort order and page are stored in the URL and are usually applied by the node.
 import { html, useEffect, useRef } from '../lib/html.js';
 import { setQuery } from '../lib/address.js';
 import { number } from '../lib/format.js';
 
 export const PAGE_ROWS = 50;
 
-/** The parameters of a page's address that its view takes. */
+/** Selects the URL parameters that are passed on to a live view. */
 export const paging = ({ filter, sort, offset }) => ({ filter, sort, offset });
 
-/** A page, as the node would make it, of rows that are all here. */
+/** Paginates rows in the browser, and returns a page in the same shape as the node does. */
 export function pageOf(rows, query) {
   const offset = Number(query.offset) < rows.length ? Number(query.offset) : 0;
   return { total: rows.length, offset, rows: rows.slice(offset, offset + PAGE_ROWS) };
 }
 
-/** Whether a text has what the page's filter asks for. */
+/** Checks whether a text contains the page's filter string, ignoring case. */
 export const matches = (text, query) => text.toLowerCase().includes((query.filter ?? '').toLowerCase());
 
-/** A column of the numbers in one field of the rows. */
+/** Returns a column that shows a numeric field of each row. */
 export const figure = (label, field, format = number) => ({
   label,
   field,
@@ -25,10 +25,10 @@ export const figure = (label, field, format = number) => ({
   cell: row => html`<span class=${row[field] ? '' : 'muted'}>${format(row[field])}</span>`,
 });
 
-/** The same column, by whose field the node can sort. */
+/** Makes a column sortable by its field. The node does the sorting. */
 export const sorted = column => ({ ...column, sort: column.field });
 
-/** A column of buttons. */
+/** Returns a column of action buttons. */
 export const actions = cell => ({ label: html`<span class="unseen">Actions</span>`, isNumber: true, cell });
 
 function Heading({ column: { label, sort, isNumber }, order }) {
@@ -53,10 +53,10 @@ export function Pager({ page: { total, offset, rows } }) {
 /**
  * @param {object} properties
  * @param {{label: any, cell: (row) => any, sort?: string, isNumber?: boolean}[]} properties.columns
- * @param {{total: number, offset: number, rows: object[]}} [properties.page] or else all `rows`
- * @param {(row) => string} properties.id by which a row keeps the focus, and its dialog, while others move
- * @param {string} [properties.order] such as "-lag", where the user may choose it
- * @param {any} properties.children what to say where there is no row
+ * @param {{total: number, offset: number, rows: object[]}} [properties.page] omit it and pass `rows` for a table without pagination
+ * @param {(row) => string} properties.id returns a stable key, so that a row keeps its focus and open dialog when rows are reordered
+ * @param {string} [properties.order] the current sort order, such as "-lag"; omit it to disable sorting
+ * @param {any} properties.children the message for an empty table
  */
 export function Table({ label, columns, page, rows = page.rows, id, order, children }) {
   if (!rows.length) return html`<div class="card empty">${children}</div>`;
@@ -73,7 +73,7 @@ export function Table({ label, columns, page, rows = page.rows, id, order, child
     ${page && html`<${Pager} page=${page} />`}`;
 }
 
-/** Sets the address's `filter` once typing pauses. */
+/** A search box that sets the `filter` URL parameter when the user pauses typing. */
 export function Filter({ label, query }) {
   const input = useRef();
   const timer = useRef();
@@ -88,7 +88,7 @@ export function Filter({ label, query }) {
   return html`<input ref=${input} type="search" aria-label=${label} placeholder=${label} aria-keyshortcuts="/" onInput=${typed} />`;
 }
 
-/** A parameter of the address that is there or not. */
+/** A checkbox that adds or removes a URL parameter. */
 export const Switch = ({ name, query, children }) => html`
   <label class="check">
     <input type="checkbox" checked=${name in query} onChange=${event => setQuery({ [name]: event.target.checked || null, offset: null })} />${children}

@@ -1,4 +1,4 @@
-// What the pages of one topic have in common.
+// The header and tabs that the pages of a topic share.
 import { html } from '../lib/html.js';
 import { path } from '../lib/address.js';
 import { Findings } from './findings.js';
@@ -6,7 +6,7 @@ import { Header, Status } from './layout.js';
 
 const TABS = [['', 'Partitions and clients'], ['/records', 'Records'], ['/settings', 'Settings']];
 
-/** Children are the page's actions. */
+/** The children are the page's actions. */
 export const TopicHeader = ({ name, tab, live, children }) => html`
   <${Header} title=${name} within=${['#/topics', 'Topics']}>${live.view && children}<//>
   <nav class="tabs" aria-label="This topic">

@@ -346,7 +346,7 @@ class ConsoleIT {
     visitor.press("Register");
     visitor.sees("Version 1", "\"name\": \"cents\"", "Compatibility Backward");
     visitor.press("Compatibility");
-    visitor.choose("A new version must be compatible", 'n');
+    visitor.choose("Required compatibility of a new version", 'n');
     visitor.press("Save");
     visitor.sees("Compatibility None");
     visitor.inspect("schema");
@@ -391,11 +391,11 @@ class ConsoleIT {
     visitor.press("Produce");
     visitor.type("Key", "42");
     visitor.type("Value", "{\"total\": 498.5, \"day\": \"2026-01-31\"}");
-    visitor.choose("The key is", 'l');
+    visitor.choose("Format of the key", 'l');
     visitor.press("Produce");
     visitor.sees("42 long {\"total\":498.50,\"day\":\"2026-01-31\"}");
     visitor.press("Produce");
-    visitor.choose("The value is", 't');
+    visitor.choose("Format of the value", 't');
     visitor.sees("The values of this topic have a schema");
     visitor.inspect("produce-warning");
     visitor.press("Cancel");
@@ -496,7 +496,7 @@ class ConsoleIT {
     create("shipments");
     visitor.open("/topics/shipments", "0 Node 1 1 2 3 ");
     visitor.press("Move");
-    visitor.type("Nodes, the leader first", "2, 1");
+    visitor.type("Replica nodes, leader first", "2, 1");
     visitor.enter();
     visitor.sees("0 Node 2 2 1 0 ");
     visitor.open("/cluster", "voter");
@@ -526,7 +526,7 @@ class ConsoleIT {
     visitor.seesNo("Records in 0/s");
     visitor.inspect("overview");
     traffic.close();
-    visitor.press("Why");
+    visitor.press("Diagnostics");
     nodes.removeLast().close();
     visitor.sees(
         "Node 3 is unavailable",
@@ -536,7 +536,9 @@ class ConsoleIT {
     visitor.inspect("why");
     visitor.open("/topics/audit", "Records – in 1 partition");
     visitor.open(
-        "/topics/audit/records", "for lack of a leader: 1 partition (0)", "Nothing found so far");
+        "/topics/audit/records",
+        "because there is no leader: 1 partition (0)",
+        "Nothing found so far");
   }
 
   /** A browser makes six at most. */

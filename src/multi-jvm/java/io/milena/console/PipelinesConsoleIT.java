@@ -35,7 +35,7 @@ class PipelinesConsoleIT {
           producer.send(new ProducerRecord<>("orders", 0, null, value));
         }
       }
-      visitor.open("/pipelines", "No worker runs");
+      visitor.open("/pipelines", "No worker is running");
       try (FileWorker _ = new FileWorker(directory, node.bootstrap())) {
         visitor.sees("0 pipelines on 1 worker");
         fillIn(visitor, sink + "task.max = 1");
@@ -62,11 +62,11 @@ class PipelinesConsoleIT {
         visitor.press("Send back");
         visitor.sees("Records 2");
         visitor.press("Pause");
-        visitor.sees("It moves no records");
+        visitor.sees("stops processing records");
         visitor.press("Pause");
         visitor.sees("State Paused");
         visitor.press("Resume");
-        visitor.sees("It goes on where it was");
+        visitor.sees("continues from where it stopped");
         visitor.press("Resume");
         visitor.sees("State Running");
       }

@@ -37,7 +37,7 @@ class SecuredConsoleIT {
       node.setPassword("admin", "right");
       visitor.open("/topics");
       logIn(visitor, "admin", "wrong");
-      visitor.sees("This user or password is wrong");
+      visitor.sees("Invalid user name or password");
       assertThat(visitor.takeErrors()).allMatch(each -> each.contains("401"));
       visitor.inspect("login");
       logIn(visitor, "admin", "right");
@@ -57,7 +57,7 @@ class SecuredConsoleIT {
 
       visitor.open(
           "/access?user=ana&operation=READ&resource=TOPIC&name=orders",
-          "No:",
+          "Denied:",
           "bin/milena acls add --user ana");
       visitor.press("New user");
       visitor.type("Name", "ana");
@@ -68,7 +68,7 @@ class SecuredConsoleIT {
       visitor.type("User", "ana");
       visitor.type("Name", "orders");
       visitor.enter();
-      visitor.sees("User:ana Allow Read Topic orders anywhere", "Yes:");
+      visitor.sees("User:ana Allow Read Topic orders anywhere", "Allowed:");
       visitor.inspect("access");
 
       visitor.open("/");

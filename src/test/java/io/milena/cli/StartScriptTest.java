@@ -174,7 +174,7 @@ class StartScriptTest {
             run(
                 3,
                 "rm -r data/node-1; mkdir data/node-1; touch data/node-1/refused; start --nodes 3"))
-        .contains("started, and running on: node 2 3");
+        .contains("started and are still running: 2 3");
     assertThat(running()).hasSize(2);
     assertThat(data.resolve("node-1/milena.conf")).doesNotExist();
     assertThat(data.resolve("node-2/milena.conf")).exists();
@@ -189,13 +189,13 @@ class StartScriptTest {
   @Test
   void aNodeThatIsNotReadySaysWhatItWaitsFor() throws Exception {
     assertThat(run(4, "start --join nowhere:1 --ready-timeout 1"))
-        .contains("not ready after 1 s, still trying", ": waiting for nowhere:1");
+        .contains("not ready after 1 s and is still starting", ": waiting for nowhere:1");
   }
 
   @Test
   void aNodeThatWaitsForOthersIsLeftToItSoThatAScriptCanStartThoseNext() throws Exception {
     assertThat(run(0, "start --join nowhere:1"))
-        .contains("waiting for nowhere:1", "serves once the others are there");
+        .contains("waiting for nowhere:1", "will be ready when the other nodes have started");
     assertThat(running()).hasSize(1);
   }
 
@@ -204,7 +204,7 @@ class StartScriptTest {
   void aNodeThatOnlyNeedsItsTimeIsWaitedFor() throws Exception {
     assertThat(run(0, "start -o slow=1; test -s data/milena.ready"))
         .contains("waiting for its disk")
-        .doesNotContain("others");
+        .doesNotContain("other nodes");
   }
 
   @Test
