@@ -14,13 +14,12 @@ import java.util.Optional;
 import org.apache.kafka.common.protocol.ApiKeys;
 
 /**
- * Asks an address by hand whether a Kafka listener is there, with the request that every client
- * begins with. The clients themselves go on trying until their timeout, whatever is there, and then
- * do not say what it was.
+ * Checks whether an address is a Kafka listener by sending it an ApiVersions request. Kafka clients
+ * retry any failure until their timeout and then do not report the cause, so the CLI probes first.
  */
 final class BootstrapProbe {
 
-  /** The fault of an address where nobody listens. */
+  /** The failure reported when nothing is listening at the address. */
   static final String REFUSED = "connection refused";
 
   /** How long one address may take to accept a connection before the next is tried. */
@@ -28,19 +27,18 @@ final class BootstrapProbe {
 
   private static final int CORRELATION_ID = 0x4d696c65;
 
-  /** An answer to the question below has a few hundred bytes. */
+  /** The largest plausible response. An ApiVersions response has a few hundred bytes. */
   private static final int ANSWER_MAX_BYTES = 1 << 20;
 
-  /** "HTTP", where the answer's size should be. */
+  /** The ASCII bytes "HTTP", which an HTTP server sends in place of the response size. */
   private static final int HTTP = 0x48545450;
 
   private BootstrapProbe() {}
 
   /**
-   * What is wrong with an address; empty where a Kafka listener answers.
+   * Returns why the address is unusable, or empty if a Kafka listener responds.
    *
-   * @param isPlaintext whether the client will speak the protocol without encryption; where not, it
-   *     is only tried whether somebody listens
+   * @param isPlaintext whether the client uses PLAINTEXT; if not, only the TCP connection is tested
    */
   static Optional<String> fault(InetSocketAddress address, boolean isPlaintext, Duration timeout) {
     if (address.isUnresolved()) {
@@ -59,12 +57,12 @@ final class BootstrapProbe {
       return Optional.of(REFUSED);
     } catch (SocketTimeoutException _) {
       return Optional.of(
-          "it accepts connections but does not answer: it is no Kafka listener, or its node is"
-              + " still starting or hangs; --timeout waits longer");
+          "it accepts connections but does not respond: it is not a Kafka listener, or the node is"
+              + " still starting or is hung; use --timeout to wait longer");
     } catch (EOFException | SocketException _) { // the end of the stream, or a reset
       return Optional.of(
-          "it closes connections without an answer: it is no Kafka listener, or one with"
-              + " encryption, which wants --command-config");
+          "it closes connections without responding: it is not a Kafka listener, or it uses TLS,"
+              + " which requires --command-config");
     } catch (IOException e) {
       return Optional.of(e.getMessage() == null ? "no connection" : e.getMessage());
     }
@@ -85,11 +83,10 @@ final class BootstrapProbe {
   private static Optional<String> faultOfAnswer(DataInputStream answer) throws IOException {
     int size = answer.readInt();
     if (size == HTTP) {
-      return Optional.of(
-          "an HTTP server answers there: name the port that the node gives for Kafka");
+      return Optional.of("it is an HTTP server: use the node's Kafka port");
     }
     if (size < Integer.BYTES || size > ANSWER_MAX_BYTES || answer.readInt() != CORRELATION_ID) {
-      return Optional.of("what answers there is no Kafka listener");
+      return Optional.of("it is not a Kafka listener");
     }
     return Optional.empty();
   }

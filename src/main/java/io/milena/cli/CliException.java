@@ -1,6 +1,9 @@
 package io.milena.cli;
 
-/** A failure that is fully told by its message (what, to what, what to do) and an exit code. */
+/**
+ * A command failure with an exit code and a self-contained message that names the problem and the
+ * remedy.
+ */
 public final class CliException extends RuntimeException {
 
   private final int exitCode;
@@ -15,12 +18,12 @@ public final class CliException extends RuntimeException {
     this.exitCode = exitCode;
   }
 
-  /** A command line that is wrong in a way the parser cannot see. */
+  /** Creates an exception for a usage error that the argument parser cannot detect. */
   public static CliException usage(String message) {
     return new CliException(ExitCode.USAGE, message);
   }
 
-  /** One of {@link ExitCode}. */
+  /** Returns one of the {@link ExitCode} constants. */
   public int exitCode() {
     return exitCode;
   }

@@ -36,7 +36,7 @@ import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options that say which cluster to talk to and how, and the clients made from them. */
+/** The options for connecting to a cluster, and a factory for clients that use them. */
 public final class Connection {
 
   private static final String DEFAULT_BOOTSTRAP = "127.0.0.1:9092";
@@ -51,7 +51,7 @@ public final class Connection {
       paramLabel = "HOST:PORT",
       defaultValue = "${env:MILENA_BOOTSTRAP:-" + DEFAULT_BOOTSTRAP + "}",
       description =
-          "A broker of the cluster; several with commas. Default: MILENA_BOOTSTRAP, else "
+          "Comma-separated list of brokers. Default: MILENA_BOOTSTRAP, or "
               + DEFAULT_BOOTSTRAP
               + ".")
   private String bootstrap = DEFAULT_BOOTSTRAP;
@@ -60,14 +60,14 @@ public final class Connection {
       names = "--command-config",
       paramLabel = "FILE",
       description =
-          "Client properties, for example security.protocol and sasl.jaas.config. Default: those"
-              + " that a secured node of this machine has left for its owner.")
+          "Client properties file, for example with security.protocol and sasl.jaas.config."
+              + " Default: the client.properties of a local secured node that you own.")
   private @Nullable Path commandConfig;
 
   @Option(
       names = {"-X", "--property"},
       paramLabel = "KEY=VALUE",
-      description = "One client property, over those of --command-config. Repeatable.")
+      description = "A client property. Overrides --command-config. Repeatable.")
   private Map<String, String> properties = new LinkedHashMap<>();
 
   @Option(
@@ -75,16 +75,16 @@ public final class Connection {
       paramLabel = "DURATION",
       converter = DurationConverter.class,
       description =
-          "How long to wait for the cluster's answers. Default: 15s, and not at all where nobody"
-              + " listens yet.")
+          "How long to wait for the cluster to respond. Default: 15s, but fail immediately if the"
+              + " connection is refused.")
   private @Nullable Duration timeout;
 
-  /** The addresses given, as the clients take them. */
+  /** Returns the bootstrap addresses in the format of {@code bootstrap.servers}. */
   public String bootstrap() {
     return bootstrap;
   }
 
-  /** The same, one by one. */
+  /** Returns the parsed bootstrap addresses. */
   public List<InetSocketAddress> addresses() {
     return parseAll(bootstrap);
   }
@@ -94,12 +94,12 @@ public final class Connection {
     return Stream.of(addresses.split(",")).map(each -> parse(each.strip())).toList();
   }
 
-  /** The client properties by which the caller logs in. */
+  /** Returns the caller's client properties, including the credentials. */
   public Map<String, String> given() {
     return Utils.propsToStringMap(givenProperties(bootstrap));
   }
 
-  /** Points the clients at another cluster than the options say. */
+  /** Overrides the bootstrap address from the options. */
   void bootstrap(String address) {
     bootstrap = address;
   }
@@ -112,12 +112,12 @@ public final class Connection {
     return Admin.create(clientProperties(Map.of()));
   }
 
-  /** One that fails with what the cluster answers first, also where it says to ask again. */
+  /** Creates an admin client that fails on the first error, even a retriable one. */
   public Admin adminWithoutRetries() {
     return Admin.create(clientProperties(Map.of(CommonClientConfigs.RETRIES_CONFIG, "0")));
   }
 
-  /** Whether a broker answers at an address that the cluster named. */
+  /** Returns whether a broker responds at an address that the cluster advertised. */
   public boolean isAnswered(String host, int port, Duration timeout) {
     boolean isPlaintext =
         protocol(givenProperties(bootstrap)) == SecurityProtocol.PLAINTEXT
@@ -125,7 +125,10 @@ public final class Connection {
     return BootstrapProbe.fault(new InetSocketAddress(host, port), isPlaintext, timeout).isEmpty();
   }
 
-  /** A producer of bytes; {@code settings} lie under what the user gave with -X and a file. */
+  /**
+   * Creates a byte array producer. The user's -X options and properties file override {@code
+   * settings}.
+   */
   public KafkaProducer<byte[], byte[]> producer(Map<String, String> settings) {
     Map<String, String> withTimeouts = new LinkedHashMap<>();
     withTimeouts.put(ProducerConfig.MAX_BLOCK_MS_CONFIG, Integer.toString(timeoutMs()));
@@ -138,7 +141,10 @@ public final class Connection {
         clientProperties(withTimeouts), new ByteArraySerializer(), new ByteArraySerializer());
   }
 
-  /** A consumer of bytes; {@code settings} lie under what the user gave with -X and a file. */
+  /**
+   * Creates a byte array consumer. The user's -X options and properties file override {@code
+   * settings}.
+   */
   public KafkaConsumer<byte[], byte[]> consumer(Map<String, String> settings) {
     Map<String, String> withDefaults = new LinkedHashMap<>();
     withDefaults.put(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, "false");
@@ -155,8 +161,8 @@ public final class Connection {
     client.put(CommonClientConfigs.ENABLE_METRICS_PUSH_CONFIG, "false");
     client.put(CommonClientConfigs.DEFAULT_API_TIMEOUT_MS_CONFIG, Integer.toString(timeoutMs()));
     client.put(CommonClientConfigs.REQUEST_TIMEOUT_MS_CONFIG, Integer.toString(timeoutMs()));
-    // A machine that is gone accepts nothing and refuses nothing: the next node is asked after
-    // this.
+    // A host that is down neither accepts nor rejects connections, so try the next node after this
+    // timeout.
     client.put(CommonClientConfigs.SOCKET_CONNECTION_SETUP_TIMEOUT_MS_CONFIG, "3000");
     client.putAll(settings);
     Properties given = givenProperties(bootstrap);
@@ -167,8 +173,8 @@ public final class Connection {
   }
 
   /**
-   * What the user gave with -X and a file; without a file how one logs in to a secured node of this
-   * machine, if there is one at the addresses.
+   * Returns the properties from -X and --command-config. Without --command-config, uses the client
+   * properties of a local secured node that listens at one of the addresses, if there is one.
    */
   private Properties givenProperties(String addresses) {
     Properties given = new Properties();
@@ -198,7 +204,7 @@ public final class Connection {
     } catch (ConfigException refused) {
       throw new CliException(
           ExitCode.USAGE,
-          "%s: %s. To use it all the same, name it with --command-config"
+          "%s: %s. To use this file anyway, specify it with --command-config"
               .formatted(file, refused.getMessage()),
           refused);
     }
@@ -219,7 +225,7 @@ public final class Connection {
     return SecurityProtocol.forName(name);
   }
 
-  /** Asks Milena's nodes what stock clients have no request for. */
+  /** Returns a client for the Milena-specific APIs that standard Kafka clients do not support. */
   public PrivateClient privateClient() {
     return privateClient(given());
   }
@@ -242,12 +248,14 @@ public final class Connection {
     return protocol == SecurityProtocol.SSL || protocol == SecurityProtocol.SASL_SSL;
   }
 
-  /** The authority of the cluster, which it has shown and this machine trusts. */
+  /**
+   * Returns the cluster's CA certificate, taken from the verified chain that the broker presents.
+   */
   X509Certificate authority() {
     Map<String, String> given = given();
     if (!isEncrypted(protocol(given))) {
       throw CliException.usage(
-          "the cluster at %s is not a secured one (start --secure): nodes join it without a token"
+          "the cluster at %s is not secured (start --secure), so nodes join it without a token"
               .formatted(bootstrap));
     }
     InetSocketAddress address = parse(bootstrap.split(",")[0].strip());
@@ -259,7 +267,7 @@ public final class Connection {
                   .connect(connected, address.getHostString(), address.getPort()))
           .getLast();
     } catch (IOException | ConfigException failure) {
-      throw Failures.failed("see the certificate of " + address, failure);
+      throw Failures.failed("retrieve the certificate of " + address, failure);
     }
   }
 
@@ -272,8 +280,8 @@ public final class Connection {
   }
 
   /**
-   * Fails where no Kafka listener answers, with what is there instead. Who says how long to wait
-   * may be about to start a node where nobody listens.
+   * Fails with a diagnosis if no Kafka listener responds. If the user specified --timeout, failed
+   * connection attempts are retried for that long, because the node may be about to start.
    */
   public void requireReachable(boolean isPlaintext) {
     long deadlineNanos = System.nanoTime() + timeout().toNanos();
@@ -293,11 +301,11 @@ public final class Connection {
         && pauseBefore(deadlineNanos));
     throw new CliException(
         ExitCode.UNREACHABLE,
-        "no broker answers at %s (%s): start one with 'bin/milena start --data DIR' or point --bootstrap at another"
+        "no broker is reachable at %s (%s): start one with 'bin/milena start --data DIR' or specify another with --bootstrap"
             .formatted(bootstrap, String.join("; ", reasons)));
   }
 
-  /** Whether there is time for another try. */
+  /** Sleeps briefly, then returns whether there is time for another attempt. */
   private static boolean pauseBefore(long deadlineNanos) {
     try {
       Thread.sleep(CONNECT_PAUSE);

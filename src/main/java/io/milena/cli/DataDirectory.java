@@ -23,18 +23,18 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * A node's data directory as seen from outside: whether a node runs on it, and what it said of
- * itself.
+ * A view of a node's data directory from another process. It determines whether a node is running
+ * on the directory and reads the node's status files:
  *
  * <ul>
- *   <li>{@code milena.pid}: the process id, written by bin/milena before it becomes the node;
+ *   <li>{@code milena.pid}: the process ID, written by bin/milena before it execs the node;
  *   <li>{@code milena.ready}: {@code key=value} lines ({@code pid}, {@code kafka}, {@code http},
- *       ...), written by the node once it serves;
- *   <li>{@code milena.starting}: what it does before that, where it takes a while.
+ *       ...), written by the node once it is ready;
+ *   <li>{@code milena.starting}: the current startup step, if startup is slow.
  * </ul>
  *
- * <p>They may be left over from a node that was killed, and the pid may by now be another
- * program's, so a process counts only if its command line is that of a node on this directory.
+ * <p>A killed node may leave these files behind, and its process ID may have been reused. A process
+ * is therefore accepted only if its command line is that of a node on this directory.
  */
 public final class DataDirectory {
 
@@ -46,14 +46,14 @@ public final class DataDirectory {
     this.directory = directory.toAbsolutePath().normalize();
   }
 
-  /** Absolute. */
+  /** Returns the absolute path. */
   public Path path() {
     return directory;
   }
 
   /**
-   * The directories of the nodes that {@code start --nodes} made in this one, by number; this one
-   * alone if it is a node's own.
+   * Returns the node directories that {@code start --nodes} created in this directory, in numeric
+   * order, or just this directory if it belongs to a single node.
    */
   public List<DataDirectory> nodes() {
     if (Files.isDirectory(directory.resolve("metadata"))) {
@@ -66,12 +66,12 @@ public final class DataDirectory {
     return found.isEmpty() ? List.of(this) : found;
   }
 
-  /** Where the node of this directory logs when it is a daemon. */
+  /** Returns the log file that the node uses in daemon mode. */
   Path log() {
     return directory.resolve("logs").resolve("milena.log");
   }
 
-  /** The process of the node that runs on this directory now. */
+  /** Returns the process of the node that is running on this directory, if any. */
   Optional<ProcessHandle> runningNode() {
     return read("milena.pid")
         .map(String::strip)
@@ -80,12 +80,15 @@ public final class DataDirectory {
         .filter(this::isNodeHere);
   }
 
-  /** What the given node wrote when it began to serve; empty while it is still starting. */
+  /**
+   * Returns the entries of the node's {@code milena.ready} file, or an empty map while it is
+   * starting.
+   */
   Map<String, String> readiness(ProcessHandle node) {
     return said("milena.ready", node);
   }
 
-  /** What the given node does, where its start takes a while. */
+  /** Returns the node's current startup step, if it has reported one. */
   Optional<String> doing(ProcessHandle node) {
     return Optional.ofNullable(said("milena.starting", node).get("doing"));
   }
@@ -95,7 +98,9 @@ public final class DataDirectory {
     return Long.toString(node.pid()).equals(entries.get("pid")) ? entries : Map.of();
   }
 
-  /** Removes what a stopped node may have left, so that nothing points at a stranger. */
+  /**
+   * Deletes the status files of a stopped node so that they cannot refer to an unrelated process.
+   */
   void forgetNode() {
     try {
       Files.deleteIfExists(directory.resolve("milena.pid"));
@@ -106,7 +111,9 @@ public final class DataDirectory {
     }
   }
 
-  /** Whether {@code process} is alive and a node on this directory; a zombie is not alive. */
+  /**
+   * Returns whether {@code process} is a live node on this directory. A zombie process is not live.
+   */
   boolean isNodeHere(ProcessHandle process) {
     return process.isAlive() && isNodeOn(commandLine(process), realPath());
   }
@@ -115,7 +122,7 @@ public final class DataDirectory {
     return dataOf(commandLine).filter(directory::equals).isPresent();
   }
 
-  /** The data directory of the node that has this command line; empty for another program. */
+  /** Returns the data directory from a node's command line, or empty if it is another program's. */
   private static Optional<String> dataOf(List<String> commandLine) {
     int data = commandLine.lastIndexOf("--data");
     return commandLine.contains(NODE_MAIN) && data >= 0 && data + 1 < commandLine.size()
@@ -124,8 +131,8 @@ public final class DataDirectory {
   }
 
   /**
-   * How to log in to the node that serves at one of the addresses, if it runs on this machine and
-   * is the caller's own: another's file would have the caller's client do what it says.
+   * Returns the client properties file of the local node that listens at one of the addresses. The
+   * node must belong to the caller, because another user's file could control the caller's client.
    */
   static Optional<Path> loginAt(List<InetSocketAddress> addresses, UserPrincipal caller) {
     Set<String> ports =
@@ -202,7 +209,7 @@ public final class DataDirectory {
     } catch (AccessDeniedException e) {
       throw new CliException(
           ExitCode.FAILURE,
-          "%s is for its owner alone: run this as that user".formatted(directory),
+          "%s is accessible only to its owner: run this command as that user".formatted(directory),
           e);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -221,7 +228,7 @@ public final class DataDirectory {
         });
   }
 
-  /** The directory of {@code start} when no other is named. */
+  /** Returns the data directory that {@code start} uses by default. */
   public static Path defaultPath() {
     String named = System.getenv("MILENA_DATA");
     return named != null && !named.isBlank()

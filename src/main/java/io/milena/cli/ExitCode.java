@@ -1,24 +1,24 @@
 package io.milena.cli;
 
-/** What the command's exit status means; {@code milena --help} lists them. */
+/** The exit codes of the CLI, as listed by {@code milena --help}. */
 public final class ExitCode {
 
-  /** Done. */
+  /** The command succeeded. */
   public static final int OK = 0;
 
-  /** The cluster, or this machine, refused or failed. */
+  /** The operation was rejected or failed, in the cluster or locally. */
   public static final int FAILURE = 1;
 
-  /** The command line or a configuration value is wrong; nothing was done. */
+  /** The command line or a configuration value is invalid. Nothing was changed. */
   public static final int USAGE = 2;
 
-  /** What was named does not exist, or the node is not running. */
+  /** The resource does not exist, or the node is not running. */
   public static final int NOT_FOUND = 3;
 
-  /** Nobody answers at the address, or the answer did not come in time. */
+  /** The cluster is unreachable, or the request timed out. */
   public static final int UNREACHABLE = 4;
 
-  /** What was to be made exists already, or is in use. */
+  /** The resource already exists or is in use. */
   public static final int CONFLICT = 5;
 
   private ExitCode() {}

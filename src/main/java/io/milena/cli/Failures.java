@@ -27,20 +27,21 @@ import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
 import org.jspecify.annotations.Nullable;
 
-/** Turns what the clients throw into a sentence for a person and an exit code for a script. */
+/** Maps client exceptions to error messages and exit codes. */
 public final class Failures {
 
   private Failures() {}
 
   /**
-   * Waits for an answer of the cluster.
+   * Waits for the result of an admin request.
    *
-   * @param what what was asked, as it follows "cannot": "create topic 'orders'"
-   * @throws CliException that names {@code what}, the reason and, where there is one, the remedy
+   * @param what the operation, phrased to follow "cannot", for example "create topic 'orders'"
+   * @throws CliException if the request fails; the message contains {@code what}, the reason and
+   *     any remedy
    */
   public static <T> T await(@Nullable KafkaFuture<T> answer, String what) {
     if (answer == null) {
-      throw new IllegalStateException("nothing was asked that would " + what);
+      throw new IllegalStateException("no request was sent to " + what);
     }
     try {
       return answer.get();
@@ -52,7 +53,10 @@ public final class Failures {
     }
   }
 
-  /** The failure of {@code what}, with the reason and exit code that {@code failure} stands for. */
+  /**
+   * Returns an exception for the failed operation {@code what}, with the reason and exit code
+   * derived from {@code failure}.
+   */
   public static CliException failed(String what, Throwable failure) {
     Throwable root = unwrap(failure);
     return root instanceof CliException told
@@ -60,7 +64,7 @@ public final class Failures {
         : new CliException(exitCode(root), "cannot " + what + ": " + reason(root), root);
   }
 
-  /** Whether the cluster's answer was that the thing does not exist. */
+  /** Returns whether the failure means that the resource does not exist. */
   public static boolean isNotFound(Throwable failure) {
     return exitCode(unwrap(failure)) == ExitCode.NOT_FOUND;
   }
@@ -75,7 +79,7 @@ public final class Failures {
       case GroupIdNotFoundException _ -> ExitCode.NOT_FOUND;
       case TransactionalIdNotFoundException _ -> ExitCode.NOT_FOUND;
       case NoSuchFileException _ -> ExitCode.NOT_FOUND;
-      case AuthorizationException _ -> ExitCode.FAILURE; // a subclass of the one below
+      case AuthorizationException _ -> ExitCode.FAILURE; // extends InvalidConfigurationException
       case TopicExistsException _ -> ExitCode.CONFLICT;
       case GroupNotEmptyException _ -> ExitCode.CONFLICT;
       case GroupSubscribedToTopicException _ -> ExitCode.CONFLICT;
@@ -95,31 +99,29 @@ public final class Failures {
       case CliException told -> message(told);
       case InputException told -> message(told);
       case TimeoutException e when isUnknownTopic(e) ->
-          "the topic or partition does not exist and is not made by itself: 'bin/milena topics"
-              + " create' makes one";
+          "the topic or partition does not exist and was not created automatically: create it with"
+              + " 'bin/milena topics create'";
       case TimeoutException e ->
-          "no answer in time (" + message(e) + "): is the cluster healthy? --timeout waits longer";
-      case UnknownTopicOrPartitionException _ ->
-          "it does not exist: 'bin/milena topics list' shows what does";
-      case GroupIdNotFoundException _ ->
-          "it does not exist: 'bin/milena groups list' shows what does";
+          "timed out (" + message(e) + "): check the cluster's health, or increase --timeout";
+      case UnknownTopicOrPartitionException _ -> "it does not exist: see 'bin/milena topics list'";
+      case GroupIdNotFoundException _ -> "it does not exist: see 'bin/milena groups list'";
       case TransactionalIdNotFoundException _ ->
-          "it does not exist: 'bin/milena transactions list' shows what does";
-      case TopicExistsException _ -> "it exists already: --if-not-exists accepts that";
+          "it does not exist: see 'bin/milena transactions list'";
+      case TopicExistsException _ -> "it already exists: use --if-not-exists to ignore this";
       case GroupNotEmptyException _ -> "it still has members: stop them first";
       case GroupSubscribedToTopicException _ ->
-          "members of the group still read the topic: stop them first";
+          "members of the group are still subscribed to the topic: stop them first";
       case RecordTooLargeException e ->
           message(e)
-              + " (-X max.request.size=BYTES for this command, the topic's max.message.bytes for"
-              + " the cluster)";
+              + " (raise the client's limit with -X max.request.size=BYTES, or the topic's"
+              + " max.message.bytes)";
       case OutOfMemoryError _ ->
-          "out of memory: a record, or an answer of the server, is too large for this command";
+          "out of memory: a record or a response is too large for this command";
       case AuthenticationException e ->
-          "the server refused the credentials (" + message(e) + "): check --command-config";
-      case AuthorizationException e -> "not authorised: " + message(e);
+          "authentication failed (" + message(e) + "): check --command-config";
+      case AuthorizationException e -> "not authorized: " + message(e);
       case UnsupportedVersionException e ->
-          "the server does not offer what this needs: " + message(e);
+          "the server does not support this operation: " + message(e);
       case NoSuchFileException e -> "no such file: " + e.getFile();
       case AccessDeniedException e -> "no permission to open " + e.getFile();
       case KafkaException e -> message(e);
@@ -129,11 +131,13 @@ public final class Failures {
               + failure.getClass().getSimpleName()
               + ": "
               + message(failure)
-              + " (--debug shows where)";
+              + " (use --debug for the stack trace)";
     };
   }
 
-  /** The failure that matters inside the wrappers of futures and client constructors. */
+  /**
+   * Returns the underlying cause, without the wrappers added by futures and client constructors.
+   */
   public static Throwable unwrap(Throwable failure) {
     Throwable current = failure;
     while (true) {
@@ -149,7 +153,7 @@ public final class Failures {
     }
   }
 
-  /** A producer waits for a topic to appear and only then gives up. */
+  /** Returns whether a producer timed out while waiting for the topic to appear in the metadata. */
   private static boolean isUnknownTopic(TimeoutException failure) {
     return message(failure).contains("not present in metadata");
   }

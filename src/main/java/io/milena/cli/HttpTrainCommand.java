@@ -11,8 +11,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
 /**
- * Uses a node by HTTP as scripts and services do, so that the JVM can record in the node's AOT
- * cache what is loaded for that and worth compiling. Run by bin/milena while it makes that cache.
+ * Sends typical HTTP requests to a node so that its JVM can record loaded classes and method
+ * profiles in the AOT cache. bin/milena runs this command while it creates that cache.
  */
 @Command(name = "train-http", hidden = true, mixinStandardHelpOptions = true)
 final class HttpTrainCommand implements Callable<Integer> {

@@ -31,12 +31,12 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ScopeType;
 
-/** The {@code milena} command without its {@code start}, which bin/milena runs itself. */
+/** The entry point of the {@code milena} command. bin/milena handles {@code start} itself. */
 @Command(
     name = "milena",
     versionProvider = Main.Version.class,
     mixinStandardHelpOptions = true,
-    description = "An event-streaming platform that speaks the Kafka protocol.",
+    description = "A Kafka-compatible event-streaming platform.",
     synopsisSubcommandLabel = "COMMAND",
     subcommands = {
       StartCommand.class,
@@ -67,13 +67,13 @@ import picocli.CommandLine.ScopeType;
     },
     exitCodeListHeading = "%nExit codes:%n",
     exitCodeList = {
-      "0:done",
-      "1:the cluster or this machine refused or failed",
-      "2:the command line or a configuration value is wrong; nothing was done",
-      "3:what was named does not exist, or the node is not running",
-      "4:nobody answers at the address, or not in time",
-      "5:what was to be made exists already, or is in use",
-      "69:no JDK 25 here, or the build failed (bin/milena itself)"
+      "0:success",
+      "1:the operation was rejected or failed",
+      "2:invalid command line or configuration value; nothing was changed",
+      "3:the resource does not exist, or the node is not running",
+      "4:the cluster is unreachable, or the request timed out",
+      "5:the resource already exists or is in use",
+      "69:JDK 25 was not found, or the build failed (bin/milena itself)"
     },
     footerHeading = "%nExamples:%n",
     footer = {
@@ -102,7 +102,10 @@ public final class Main {
     System.exit(commandLine(isDebug(args)).execute(ours(args)));
   }
 
-  /** The same arguments, or where a script calls a tool of Kafka's, what that is here. */
+  /**
+   * Translates an invocation of a Kafka tool into the equivalent Milena arguments. Other arguments
+   * are returned unchanged.
+   */
   private static String[] ours(String[] args) {
     if (args.length == 0 || !KafkaTools.isTool(args[0])) {
       return args;
@@ -116,7 +119,9 @@ public final class Main {
     }
   }
 
-  /** The command, ready to parse and run; failures go to its error writer in one or two lines. */
+  /**
+   * Creates the command line parser. It prints failures to its error writer in one or two lines.
+   */
   public static CommandLine commandLine(boolean isDebug) {
     CommandLine command = new CommandLine(new Main());
     command.setCaseInsensitiveEnumValuesAllowed(true);
@@ -150,7 +155,7 @@ public final class Main {
     return ExitCode.USAGE;
   }
 
-  /** What the parser says, which speaks of Java's types. */
+  /** Returns the parser's error message with Java type names replaced by plain words. */
   private static String inWords(ParameterException failure) {
     return String.valueOf(failure.getMessage())
         .replace("option option", "option")
@@ -159,8 +164,9 @@ public final class Main {
   }
 
   /**
-   * Silences the clients unless asked: their warnings (a broker that is not up yet, a topic that is
-   * being created) repeat what the command itself says. Must run before the first logger exists.
+   * Disables client logging unless --debug is set, because client warnings (broker not available,
+   * topic being created) duplicate the command's own messages. Must run before the first logger is
+   * created.
    */
   private static void logging(boolean isDebug) {
     System.setProperty("slf4j.internal.verbosity", "WARN");

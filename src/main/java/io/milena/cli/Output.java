@@ -16,13 +16,13 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
- * The {@code --output} option, and what a command prints with. For scripts all of it is JSON:
- * standard output holds one document, what was asked for; standard error a line for each remark,
- * {@code {"remark":"..."}}, and where the command failed {@code {"error":"...","exitCode":N}}.
+ * The {@code --output} option and the methods that commands print with. In JSON mode, standard
+ * output contains one document with the result. Standard error contains one {@code
+ * {"remark":"..."}} line per notice, and {@code {"error":"...","exitCode":N}} if the command fails.
  */
 public final class Output {
 
-  /** For people, or for scripts. */
+  /** The output format. */
   public enum Form {
     TEXT,
     JSON;
@@ -33,7 +33,7 @@ public final class Output {
     }
   }
 
-  /** Before all that is wrong, so that it is known in a pipeline who says so. */
+  /** The prefix of errors and warnings, which identifies their source in a shell pipeline. */
   private static final String PREFIX = "milena: ";
 
   private static final ObjectMapper MAPPER = JsonMapper.builder().build();
@@ -66,19 +66,19 @@ public final class Output {
     out().flush();
   }
 
-  /** Prints a remark for the person, to standard error, so that a pipe does not see it. */
+  /** Prints a notice to standard error, which keeps it out of piped output. */
   public void remark(String text) {
     PrintWriter err = spec().commandLine().getErr();
     err.println(isJson() ? object().put("remark", text) : text);
     err.flush();
   }
 
-  /** Prints something wrong that does not end the command, to standard error. */
+  /** Prints a non-fatal problem to standard error. */
   public void warning(String text) {
     remark(isJson() ? text : PREFIX + text);
   }
 
-  /** Prints why a command has failed, to standard error, in the form its arguments ask for. */
+  /** Prints a command's failure to standard error, in the format that its arguments specify. */
   static void failure(PrintWriter err, List<String> arguments, String message, int exitCode) {
     err.println(
         isJsonAsked(arguments)
@@ -86,7 +86,9 @@ public final class Output {
             : PREFIX + message);
   }
 
-  /** Whether arguments that may be wrong otherwise ask for JSON. */
+  /**
+   * Returns whether the arguments request JSON output. Works even if they are otherwise invalid.
+   */
   static boolean isJsonAsked(List<String> arguments) {
     for (int i = 0; i < arguments.size(); i++) {
       String argument = arguments.get(i);
@@ -107,7 +109,7 @@ public final class Output {
     }
   }
 
-  /** Prints the table, or as JSON the given node. */
+  /** Prints the table in text mode, or the node in JSON mode. */
   public void either(Table table, JsonNode node) {
     if (isJson()) {
       json(node);

@@ -6,12 +6,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.UserPrincipal;
 
-/** Whose processes and files are: anybody on a machine can run what looks like a node. */
+/**
+ * Checks the ownership of processes and files. Any local user can run a process that imitates a
+ * node.
+ */
 final class Owners {
 
   private Owners() {}
 
-  /** Who runs this command. */
+  /** Returns the user who is running this command. */
   static UserPrincipal caller() {
     try {
       return of(ProcessHandle.current());
@@ -20,7 +23,10 @@ final class Owners {
     }
   }
 
-  /** Whether a process and all of the files are a user's; not if one of them is not there. */
+  /**
+   * Returns whether the user owns the process and all the files. Returns false if any of them is
+   * missing.
+   */
   static boolean areOf(UserPrincipal user, ProcessHandle process, Path... files) {
     try {
       boolean isAll = user.equals(of(process));

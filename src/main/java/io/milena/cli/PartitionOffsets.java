@@ -14,23 +14,23 @@ import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * Offsets of partitions, as far as their leaders tell them: a partition that is offline or gone
- * does not hide the others.
+ * The result of an offset lookup. An offline or deleted partition does not fail the lookup for the
+ * other partitions.
  *
- * @param known the offset of each partition that answered; -1 where it has none such
- * @param missing why the others did not
+ * @param known the offset of each partition whose lookup succeeded, or -1 if no offset matches
+ * @param missing the error message for each remaining partition
  */
 public record PartitionOffsets(
     Map<TopicPartition, Long> known, SortedMap<TopicPartition, String> missing) {
 
-  /** By topic, then by number. */
+  /** Orders partitions by topic name, then by partition number. */
   public static final Comparator<TopicPartition> ORDER =
       Comparator.comparing(TopicPartition::topic).thenComparingInt(TopicPartition::partition);
 
-  /** Longest wait for a leader; the clients ask an offline partition again until it is over. */
+  /** The lookup timeout. The admin client retries an offline partition until it expires. */
   private static final Duration PATIENCE = Duration.ofSeconds(4);
 
-  /** Asks for one offset of each partition, and waits for the answers. */
+  /** Requests one offset for each partition and waits for the responses. */
   public static PartitionOffsets ask(
       Admin admin, Collection<TopicPartition> partitions, OffsetSpec spec) {
     Map<TopicPartition, OffsetSpec> question = HashMap.newHashMap(partitions.size());
@@ -52,7 +52,7 @@ public record PartitionOffsets(
     return new PartitionOffsets(known, missing);
   }
 
-  /** Says for which partitions there is no answer, and why. */
+  /** Prints a warning for each partition whose lookup failed. */
   public void tellMissing(Output output) {
     missing.forEach((partition, reason) -> output.warning(partition + ": " + reason));
   }

@@ -5,15 +5,15 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A command about several things of a kind, topics say: past a refusal the rest is still tried. The
- * first refusal is the command's own failure, further ones are told at once; the report for scripts
- * has an entry for each.
+ * Collects the results of a command that operates on several resources, such as topics, and
+ * continues after a failure. The first failure becomes the command's failure, and later ones are
+ * printed as warnings immediately. The JSON report has one entry per resource.
  */
 public final class Several {
 
   private final Output output;
 
-  /** What the things are called in the report. */
+  /** The JSON key for the resource name in the report. */
   private final String kind;
 
   private final ArrayNode report = Output.array();
@@ -24,7 +24,7 @@ public final class Several {
     this.kind = kind;
   }
 
-  /** It is done: {@code result} is a word or two. */
+  /** Records a success. {@code result} is a short status such as "created". */
   public void done(String name, String result) {
     if (output.isJson()) {
       entry(name).put("result", result);
@@ -33,12 +33,12 @@ public final class Several {
     }
   }
 
-  /** A new entry of the report, for a command that fills it itself. */
+  /** Adds an entry to the report for the caller to fill in. */
   public ObjectNode entry(String name) {
     return report.addObject().put(kind, name);
   }
 
-  /** It was refused. */
+  /** Records a failure. */
   public void refused(String name, CliException refusal) {
     entry(name).put("result", "failed").put("error", refusal.getMessage());
     if (failure == null) {
@@ -49,9 +49,9 @@ public final class Several {
   }
 
   /**
-   * Ends the command.
+   * Prints the report in JSON mode and returns the exit code.
    *
-   * @throws CliException the first refusal
+   * @throws CliException the first recorded failure, if any
    */
   public int finish() {
     if (output.isJson()) {

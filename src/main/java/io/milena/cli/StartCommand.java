@@ -10,21 +10,21 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * The help and the completion of {@code start}. bin/milena reads these options itself and becomes
- * the node's process, so that a node costs one JVM and not two.
+ * Declares the options of {@code start} for help and tab completion. bin/milena parses these
+ * options itself and execs the node, which avoids starting a second JVM.
  */
 @Command(
     name = "start",
     mixinStandardHelpOptions = true,
     sortOptions = false,
     description = {
-      "Start a node on this machine, or several, in the foreground or with --daemon.",
-      "Where the node is (--kafka, --http, --cluster, --join, and -o of node.id, broker.rack,"
-          + " listeners and advertised.listeners) is kept at its first start, in DIR/milena.conf."
-          + " Later ones need only --data.",
-      "With --nodes N: a cluster of N nodes in DIR/node-1 to DIR/node-N, on consecutive ports. They"
-          + " can be killed and started one by one: start --data DIR/node-2. What makes each of"
-          + " them a node of that cluster is in its DIR/node-N/milena.conf."
+      "Start one or more nodes on this machine, in the foreground or with --daemon.",
+      "The first start saves the node's identity and addresses (--kafka, --http, --cluster, --join,"
+          + " and -o for node.id, broker.rack, listeners and advertised.listeners) in"
+          + " DIR/milena.conf. Later starts need only --data.",
+      "--nodes N starts a cluster of N nodes in DIR/node-1 to DIR/node-N, on consecutive ports. You"
+          + " can kill and restart them individually: start --data DIR/node-2. Each node's cluster"
+          + " settings are in DIR/node-N/milena.conf."
     },
     footerHeading = "%nExamples:%n",
     footer = {
@@ -32,86 +32,90 @@ import picocli.CommandLine.Option;
       "  bin/milena start --data /var/lib/milena --kafka 0.0.0.0:9092 \\",
       "      -o advertised.listeners=PLAINTEXT://broker.example:9092 --daemon",
       "  bin/milena start --nodes 3 --data cluster         # three nodes on this machine",
-      "  bin/milena start --join broker.example:9092       # one more node of a running cluster",
-      "  bin/milena start --secure                         # logins, rights and TLS",
+      "  bin/milena start --join broker.example:9092       # add a node to a running cluster",
+      "  bin/milena start --secure                         # authentication, ACLs and TLS",
       "",
       "Environment: MILENA_HEAP (512m), MILENA_OPTS (more JVM flags), MILENA_AOT=off (no",
       "start-up cache), MILENA_TOKEN, JAVA_HOME. The JVM's own flags are in config/jvm.options."
     })
-@SuppressWarnings("UnusedVariable") // the fields are the declaration of the options
+@SuppressWarnings("UnusedVariable") // the fields only declare the options
 final class StartCommand implements Callable<Integer> {
 
   @Option(
       names = "--data",
       paramLabel = "DIR",
-      description = "Where records and metadata lie. Default: MILENA_DATA, else 'data' here.")
+      description =
+          "Directory for records and metadata. Default: MILENA_DATA, or 'data' in the Milena"
+              + " directory.")
   private @Nullable Path data;
 
   @Option(
       names = "--kafka",
       paramLabel = "HOST:PORT",
       description =
-          "Listen here for Kafka clients. Default: 127.0.0.1:9092; with --nodes, the first node.")
+          "Address of the Kafka listener (with --nodes, of the first node). Default:"
+              + " 127.0.0.1:9092.")
   private @Nullable String kafka;
 
   @Option(
       names = "--http",
       paramLabel = "HOST:PORT",
       description =
-          "Listen here for HTTP; with https:// before it, by TLS; or off. Default: auto, which is"
-              + " 127.0.0.1:8080, or the next port that is free.")
+          "Address of the HTTP listener, or off. Prefix it with https:// for TLS. Default: auto,"
+              + " which is 127.0.0.1:8080 or the next free port.")
   private @Nullable String http;
 
   @Option(
       names = "--nodes",
       paramLabel = "N",
-      description = "Start a cluster of so many nodes on this machine.")
+      description = "Start a cluster of N nodes on this machine.")
   private @Nullable Integer nodes;
 
   @Option(
       names = "--join",
       paramLabel = "HOST:PORT",
       description =
-          "Join the cluster of the node that listens there for Kafka clients; several with commas,"
-              + " which found one together when all of them are new. Needed at a node's first start"
-              + " only. none: found a cluster alone though a file names nodes to join.")
+          "Join the cluster of the node with this Kafka address. Accepts a comma-separated list; if"
+              + " all listed nodes are new, they bootstrap a cluster together. Needed only at the"
+              + " first start. Use none to bootstrap a new cluster even if a configuration file"
+              + " lists nodes to join.")
   private @Nullable String join;
 
   @Option(
       names = "--secure",
       description = {
-        "Let in only who logs in, over TLS, and may do what they ask for. Makes what that takes:"
-            + " certificates, and an administrator, whom bin/milena logs in as on this machine.",
-        "With --join: by a token that 'bin/milena token' has made there, as MILENA_TOKEN in the"
-            + " environment."
+        "Require TLS, authentication and authorization. Creates the certificates and an admin user,"
+            + " which bin/milena uses automatically on this machine.",
+        "With --join, set the environment variable MILENA_TOKEN to a token that 'bin/milena token'"
+            + " created in that cluster."
       })
   private boolean isSecure;
 
   @Option(
       names = "--cluster",
       paramLabel = "HOST:PORT",
-      description = "Listen here for the other nodes. Default: the port for Kafka plus 10000.")
+      description = "Address for inter-node traffic. Default: the Kafka port plus 10000.")
   private @Nullable String cluster;
 
   @Option(
       names = "-o",
       paramLabel = "KEY=VALUE",
-      description = "One setting, under Kafka's name for it, over every file. Repeatable.")
+      description = "A setting, by its Kafka name. Overrides all files. Repeatable.")
   private Map<String, String> settings = new LinkedHashMap<>();
 
   @Option(
       names = "--config",
       paramLabel = "FILE",
       description =
-          "Settings over those of DIR/milena.conf, over those of config/milena.conf: HOCON, or a"
-              + " server.properties of Kafka's, whose log.dirs then stand for --data.")
+          "Configuration file: HOCON, or a Kafka server.properties, whose log.dirs replaces --data."
+              + " Overrides DIR/milena.conf, which overrides config/milena.conf.")
   private @Nullable Path config;
 
   @Option(
       names = "--daemon",
       description =
-          "Return once the node is ready, or has waited for other nodes for 5 s: they may be"
-              + " started next. Log to DIR/logs/milena.log.")
+          "Run in the background and log to DIR/logs/milena.log. Returns when the node is ready, or"
+              + " after it has waited 5 s for other nodes, so that you can start them next.")
   private boolean isDaemon;
 
   @Option(
@@ -119,12 +123,13 @@ final class StartCommand implements Callable<Integer> {
       paramLabel = "DURATION",
       converter = DurationConverter.class,
       description =
-          "With --daemon: wait so long until the node is ready, for other nodes too; then give up"
-              + " waiting, not the node. Default: 5m, and 5s for other nodes.")
+          "With --daemon, how long to wait for the node to become ready, including its wait for"
+              + " other nodes. The node keeps running after a timeout. Default: 5m, and 5s for"
+              + " other nodes.")
   private Duration readyTimeout = Duration.ofMinutes(5);
 
   @Override
   public Integer call() {
-    throw CliException.usage("a node is started by the script: bin/milena start");
+    throw CliException.usage("start a node with the launcher script: bin/milena start");
   }
 }

@@ -5,7 +5,9 @@ import io.milena.notation.StartOffset;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** Lets picocli read places in partitions, with relative times counted from now. */
+/**
+ * Converts an option to a {@link StartOffset}. Relative times are measured from the current time.
+ */
 public final class StartOffsetConverter implements ITypeConverter<StartOffset> {
 
   @Override

@@ -24,26 +24,26 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.Spec;
 
-/** Says whether a node runs and how the cluster behind it is. */
+/** Reports whether a node is running and the state of its cluster. */
 @Command(
     name = "status",
     mixinStandardHelpOptions = true,
     sortOptions = false,
     description = {
-      "Show whether a node runs, and how its cluster is.",
-      "With --data: the node of that directory on this machine, and its cluster. Else the cluster"
-          + " at --bootstrap where that is given, and the node of the default directory where not."
+      "Show whether a node is running and the state of its cluster.",
+      "With --data, shows the local node on that directory and its cluster. Otherwise shows the"
+          + " cluster at --bootstrap if specified, or the node on the default directory."
     },
     footerHeading = "%nExamples:%n",
     footer = {
       "  bin/milena status",
       "  bin/milena status --bootstrap broker.example:9092 --output json",
       "",
-      "Exit codes: 0 running, 3 not running, 4 running but not answering in time."
+      "Exit codes: 0 running, 3 not running, 4 running but not responding in time."
     })
 final class StatusCommand implements Callable<Integer> {
 
-  /** For a node of this machine to say anything, unless --timeout says another time. */
+  /** How long to wait for a local node to respond if --timeout is not specified. */
   private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(3);
 
   @Option(names = "--data", paramLabel = "DIR", description = "A node's data directory.")
@@ -53,7 +53,7 @@ final class StatusCommand implements Callable<Integer> {
   @Mixin private Output output = new Output();
   @Spec private @Nullable CommandSpec spec;
 
-  /** The nodes that should serve, and do not answer. */
+  /** The data directories of nodes that reported readiness but do not respond. */
   private final Set<Path> silent = ConcurrentHashMap.newKeySet();
 
   @Override
@@ -84,7 +84,7 @@ final class StatusCommand implements Callable<Integer> {
     return describeCluster(report, lines);
   }
 
-  /** Asks all of them at once: several may hang. */
+  /** Probes all nodes concurrently, because several may be hung. */
   private void findSilent(List<DataDirectory> directories) {
     Duration timeout = isGiven("--timeout") ? connection.timeout() : ANSWER_TIMEOUT;
     try (ExecutorService asking = Executors.newVirtualThreadPerTaskExecutor()) {
@@ -101,13 +101,13 @@ final class StatusCommand implements Callable<Integer> {
     }
   }
 
-  /** Adds what is known of the directory's only node; whether it serves. */
+  /** Adds the status of the directory's only node to the report and returns whether it is ready. */
   private boolean describeOne(DataDirectory directory, ObjectNode report, List<String> lines) {
     Optional<ProcessHandle> node = directory.runningNode();
     return node.isPresent() && describeNode(directory, node.get(), report, lines);
   }
 
-  /** Adds a line for each of several nodes; whether one of them serves. */
+  /** Adds a line for each node and returns whether at least one is ready. */
   private boolean describeAll(
       List<DataDirectory> directories, ObjectNode report, List<String> lines) {
     boolean isAnyReady = false;
@@ -135,7 +135,7 @@ final class StatusCommand implements Callable<Integer> {
     return isAnyReady;
   }
 
-  /** Adds what is known of the process; false while it does not serve yet. */
+  /** Adds the status of the process to the report and returns whether the node is ready. */
   private boolean describeNode(
       DataDirectory directory, ProcessHandle node, ObjectNode report, List<String> lines) {
     Map<String, String> readiness = directory.readiness(node);
@@ -156,7 +156,7 @@ final class StatusCommand implements Callable<Integer> {
     boolean isSilent = silent.contains(directory.path());
     report.put("ready", !readiness.isEmpty() && !isSilent);
     if (isSilent) {
-      String error = "does not answer: it hangs, is stopping or has too much to do";
+      String error = "not responding: the node is hung, stopping or overloaded";
       report.put("error", error);
       lines.add(error + " (log: " + directory.log() + ")");
       return false;
@@ -236,7 +236,7 @@ final class StatusCommand implements Callable<Integer> {
     return failure.getCause() instanceof org.apache.kafka.common.errors.TimeoutException;
   }
 
-  /** The address to connect to for a listener that may be bound to every interface. */
+  /** Returns the address to connect to, replacing a wildcard host with the loopback address. */
   static String reachable(String listener) {
     int colon = listener.lastIndexOf(':');
     String host = listener.substring(0, Math.max(colon, 0));

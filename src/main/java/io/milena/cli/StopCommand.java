@@ -12,14 +12,14 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Asks the node of a data directory, or all of its nodes, to stop, and waits until they have. */
+/** Signals the nodes of a data directory to stop and waits for them to exit. */
 @Command(
     name = "stop",
     mixinStandardHelpOptions = true,
     sortOptions = false,
     description = {
       "Stop the node that runs on a data directory, and wait until it has stopped.",
-      "On a directory of 'start --nodes': all of its nodes, at the same time."
+      "For a directory created by 'start --nodes', stops all its nodes at the same time."
     },
     footerHeading = "%nExamples:%n",
     footer = {
@@ -33,13 +33,14 @@ final class StopCommand implements Callable<Integer> {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
   private static final Duration REMARK_INTERVAL = Duration.ofSeconds(2);
 
-  /** How long a killed process may take to be gone. */
+  /** How long to wait for a killed process to exit. */
   private static final Duration KILL_WAIT = Duration.ofSeconds(10);
 
   @Option(
       names = "--data",
       paramLabel = "DIR",
-      description = "The node's data directory. Default: MILENA_DATA, else 'data' here.")
+      description =
+          "The node's data directory. Default: MILENA_DATA, or 'data' in the Milena directory.")
   private @Nullable Path data;
 
   @Option(
@@ -53,13 +54,13 @@ final class StopCommand implements Callable<Integer> {
   @Option(
       names = "--force",
       description =
-          "Kill the node if it has not stopped after --wait. What it has acknowledged is kept, the"
-              + " next start takes longer.")
+          "Kill the node if it has not stopped after --wait. Acknowledged records are not lost, but"
+              + " the next start takes longer.")
   private boolean isForced;
 
   @Mixin private Output output = new Output();
 
-  /** A node that is asked to stop. */
+  /** A node to be stopped. */
   private record Stopping(DataDirectory directory, ProcessHandle node) {}
 
   @Override
@@ -71,7 +72,7 @@ final class StopCommand implements Callable<Integer> {
     }
     if (running.isEmpty()) {
       throw new CliException(
-          ExitCode.NOT_FOUND, "no node runs on " + given.path() + ": nothing to stop");
+          ExitCode.NOT_FOUND, "no node is running on " + given.path() + ": nothing to stop");
     }
     for (Stopping each : running) {
       if (!each.node().destroy()) {
@@ -102,7 +103,7 @@ final class StopCommand implements Callable<Integer> {
     return ExitCode.OK;
   }
 
-  /** Waits for one node; true when it had to be killed. */
+  /** Waits for a node to exit and returns whether it had to be killed. */
   private boolean awaitEnd(Stopping each, long deadline) throws InterruptedException {
     if (isGoneBy(each, deadline)) {
       return false;
@@ -111,12 +112,13 @@ final class StopCommand implements Callable<Integer> {
     if (!isForced) {
       throw new CliException(
           ExitCode.UNREACHABLE,
-          "process %d is still stopping after %s: wait with a larger --wait, or kill it with --force (log: %s)"
+          "process %d is still stopping after %s: increase --wait, or kill it with --force (log: %s)"
               .formatted(pid, DurationText.format(wait.toMillis()), each.directory().log()));
     }
     boolean isKilled = each.node().destroyForcibly();
     if (!isGoneBy(each, System.nanoTime() + KILL_WAIT.toNanos())) {
-      throw new CliException(ExitCode.FAILURE, "process " + pid + " does not end even when killed");
+      throw new CliException(
+          ExitCode.FAILURE, "process " + pid + " did not exit after being killed");
     }
     return isKilled;
   }

@@ -3,7 +3,9 @@ package io.milena.cli;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Rows under headings, columns as wide as their widest cell, numbers to the right. */
+/**
+ * A text table. Each column is as wide as its widest cell, and numeric columns are right-aligned.
+ */
 public final class Table {
 
   private static final String GAP = "  ";
@@ -15,7 +17,7 @@ public final class Table {
     this.headings = List.of(headings);
   }
 
-  /** Adds one row, as many cells as there are headings. */
+  /** Adds a row, which must have one cell per heading. */
   public Table row(Object... cells) {
     if (cells.length != headings.size()) {
       throw new IllegalArgumentException(
@@ -33,7 +35,7 @@ public final class Table {
     return rows.isEmpty();
   }
 
-  /** The headings and the rows, without trailing blanks. */
+  /** Returns the heading line and the rows, without trailing spaces. */
   public List<String> lines() {
     int columns = headings.size();
     int[] widths = new int[columns];

@@ -18,21 +18,21 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Makes a token by which one more node joins a secured cluster. */
+/** Creates a token that allows one node to join a secured cluster. */
 @Command(
     name = "token",
     mixinStandardHelpOptions = true,
     sortOptions = false,
     description = {
-      "Make a token by which one more node joins this secured cluster.",
-      "Whoever has it gets everything that nodes know: hand it over as you would a password. It is"
-          + " good once. It belongs into the new node's environment, not on its command line, which"
-          + " others on that machine can read."
+      "Create a token that allows one node to join this secured cluster.",
+      "The token grants access to all of the cluster's secrets, so treat it like a password. It can"
+          + " be used once. Pass it in the new node's environment, not on the command line, which"
+          + " other users of that machine can read."
     },
     footerHeading = "%nExamples:%n",
     footer = {
       "  bin/milena token                                  # in the cluster",
-      "  MILENA_TOKEN=... bin/milena start --secure --join broker.example:9092   # elsewhere"
+      "  MILENA_TOKEN=... bin/milena start --secure --join broker.example:9092   # new node"
     })
 final class TokenCommand implements Callable<Integer> {
 
@@ -46,7 +46,7 @@ final class TokenCommand implements Callable<Integer> {
   @Mixin private Output output = new Output();
 
   @Override
-  @SuppressWarnings("SystemConsoleNull") // It is, unless the JDK's own terminal support is there.
+  @SuppressWarnings("SystemConsoleNull") // The console is null without the JDK's terminal support.
   public Integer call() {
     long lifetimeMs;
     try {
@@ -67,7 +67,7 @@ final class TokenCommand implements Callable<Integer> {
                           .owner(JoinToken.OWNER)
                           .maxLifetimeMs(lifetimeMs))
                   .delegationToken(),
-              "make a token");
+              "create a token");
       JoinToken token =
           new JoinToken(
               made.tokenInfo().tokenId(),
@@ -82,7 +82,7 @@ final class TokenCommand implements Callable<Integer> {
       Console console = System.console();
       if (console != null && console.isTerminal()) {
         output.remark(
-            "It lets one node in, until %s: MILENA_TOKEN=... bin/milena start --secure --join %s"
+            "Valid for one node until %s: MILENA_TOKEN=... bin/milena start --secure --join %s"
                 .formatted(
                     OffsetDateTime.ofInstant(expires, ZoneId.systemDefault())
                         .truncatedTo(ChronoUnit.MINUTES),

@@ -11,9 +11,9 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
 /**
- * Runs the commands that people use most, so that the JVM can record in its AOT cache what they
- * load. Run by bin/milena with {@code -XX:AOTCacheOutput}; where nobody answers at the address, the
- * commands fail after having loaded most of it.
+ * Runs the most common commands so that the JVM can record their classes in its AOT cache.
+ * bin/milena runs this command with {@code -XX:AOTCacheOutput}. If no broker is reachable, the
+ * commands fail but still load most of their classes.
  */
 @Command(name = "train", hidden = true, mixinStandardHelpOptions = true)
 final class TrainCommand implements Callable<Integer> {

@@ -1,7 +1,7 @@
 /**
- * The {@code milena} command: a client of any server that speaks the Kafka protocol, and the start,
- * stop and status of a node on this machine. {@code bin/milena} launches {@link Main}, and launches
- * the node itself for {@code start}.
+ * The {@code milena} command: a client for any Kafka-compatible server, plus commands to start,
+ * stop and inspect local nodes. {@code bin/milena} launches {@link Main}, except for {@code start},
+ * where it launches the node directly.
  */
 @NullMarked
 package io.milena.cli;

@@ -84,7 +84,7 @@ public enum DataFormat {
           encodings.add(bytes);
         }
       } catch (InputException _) {
-        // The text is no value of this format.
+        // The text is not a valid value in this format.
       }
     }
     return encodings;
@@ -107,7 +107,8 @@ public enum DataFormat {
           "format %s needs %d bytes, but there are %d".formatted(this, sizeBytes, in.remaining()));
     }
     return switch (this) {
-      case AUTO, SCHEMA -> throw new InputException("it names no known schema that decodes it");
+      case AUTO, SCHEMA ->
+          throw new InputException("it does not reference a known schema that can decode it");
       case STRING -> {
         String text = Utf8.decode(in);
         if (text == null) {
@@ -129,7 +130,7 @@ public enum DataFormat {
   /**
    * Converts text to bytes.
    *
-   * @throws InputException if the text is no value of this format, or is out of its range
+   * @throws InputException if the text is not a valid value in this format, or is out of range
    */
   public byte[] serialize(String text) {
     String value = text.strip();

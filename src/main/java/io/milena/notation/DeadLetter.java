@@ -13,10 +13,11 @@ import org.jspecify.annotations.Nullable;
  * (KIP-298), Kafka Streams (KIP-1034), Spring for Apache Kafka (including {@code @RetryableTopic}),
  * Spring Cloud Stream, or SmallRye Reactive Messaging (Quarkus).
  *
- * @param topic from which the record was read when it failed
- * @param partition of that topic; null where the headers name none
- * @param cause the exception's simple name and the first line of its message; null for neither
- * @param headers the record's others, in their order
+ * @param topic the topic from which the failed record was read
+ * @param partition the source partition, or null if the headers do not specify it
+ * @param cause the exception's simple name and the first line of its message; null if both are
+ *     missing
+ * @param headers the record's remaining headers, in order
  */
 public record DeadLetter(
     String topic, @Nullable Integer partition, @Nullable String cause, List<Header> headers) {
@@ -75,9 +76,9 @@ public record DeadLetter(
   }
 
   /**
-   * Reads a record's headers. Of a record that has failed several times, the last time counts.
+   * Parses a record's headers. If the record has failed several times, the last failure is used.
    *
-   * @return empty where they name no topic
+   * @return empty if the headers do not specify a source topic
    */
   public static Optional<DeadLetter> of(Header[] headers) {
     List<Header> all = List.of(headers);
@@ -110,7 +111,7 @@ public record DeadLetter(
   }
 
   private static @Nullable String cause(Dialect dialect, List<Header> headers) {
-    // Kafka Streams has the message behind the class's name, too.
+    // Kafka Streams appends the message to the class name.
     String exception = text(last(headers, dialect.exception)).split(":", 2)[0];
     String name = exception.substring(exception.lastIndexOf('.') + 1);
     String message = text(last(headers, dialect.message)).strip();

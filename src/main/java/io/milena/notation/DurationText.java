@@ -30,7 +30,7 @@ public final class DurationText {
    * Parses a duration into milliseconds. Units are in lower case, since {@code 1M} may mean a
    * month.
    *
-   * @throws InputException if the text is no duration, or no whole number of milliseconds
+   * @throws InputException if the text is not a duration or not a whole number of milliseconds
    */
   public static long parseMs(String text) {
     String stripped = text.strip();
@@ -73,7 +73,7 @@ public final class DurationText {
    * Converts the value of a setting named {@code *.ms} to milliseconds if it has a unit. Any other
    * value is returned unchanged, for the broker to validate.
    *
-   * @throws InputException if it begins with a digit and has letters, but is no duration
+   * @throws InputException if it begins with a digit and has letters, but is not a duration
    */
   public static String settingValue(String name, String value) {
     boolean hasUnit = name.endsWith(".ms") && value.matches("\\s*\\d.*[a-zA-Z].*");

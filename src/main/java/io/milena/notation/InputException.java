@@ -1,13 +1,15 @@
 package io.milena.notation;
 
-/** Something that was sent or typed, and cannot be taken as it is: the message says why. */
+/** Thrown when input from a user or client is invalid. The message explains why. */
 public class InputException extends RuntimeException {
 
   private static final long serialVersionUID = 1;
 
   /**
-   * @param message what is wrong with it, and what to write instead; without a line or a place,
-   *     which whoever reads knows
+   * Creates an exception without a stack trace.
+   *
+   * @param message the problem and the expected input, without a line number or position, which the
+   *     caller adds
    */
   public InputException(String message) {
     super(Utf8.printable(message), null, false, false);

@@ -10,22 +10,22 @@ import java.math.BigDecimal;
 import java.nio.ByteBuffer;
 
 /**
- * The one spelling of a JSON key. Partitions and compaction go by a key's bytes, while JSON has
- * many spellings of the same: {@code {"id": 1}} and {@code {"id":1}}, {@code "caf\u00e9"} and
- * {@code "café"}. This is the one that the REST Proxy writes, which is Jackson's: no white space,
- * UTF-8 for escapes, the fields in their order. But a number that no {@code double} holds keeps its
- * digits.
+ * Canonicalizes JSON keys. Partitioning and compaction compare the bytes of a key, but the same
+ * JSON value has many representations: {@code {"id": 1}} and {@code {"id":1}}, or {@code
+ * "caf\u00e9"} and {@code "café"}. The canonical form is the one that the REST Proxy writes with
+ * Jackson: no white space, UTF-8 instead of escapes, and fields in their original order. As an
+ * exception, a number that a {@code double} cannot represent keeps its digits.
  */
 public final class JsonKey {
 
   private JsonKey() {}
 
   /**
-   * The key in its one spelling.
+   * Returns the canonical form of a key.
    *
-   * @param json one JSON value, checked before; text is one with quotes
-   * @return the same buffer where that is how it is spelt
-   * @throws InputException for a key with a field twice, or with half a surrogate pair
+   * @param json a single JSON value that has already been validated; a string includes its quotes
+   * @return the same buffer if it is a plain string or integer, otherwise a new one
+   * @throws InputException if the key has a duplicate field or an unpaired surrogate
    */
   public static ByteBuffer of(ByteBuffer json) {
     if (isPlain(json)) {
@@ -39,14 +39,18 @@ public final class JsonKey {
         copy(token, from, to);
       }
     } catch (JsonGenerationException twice) {
-      throw new InputException("a key has a field twice: " + twice.getOriginalMessage());
+      throw new InputException("the key has a duplicate field: " + twice.getOriginalMessage());
     } catch (IOException impossible) {
-      throw new IllegalStateException("it was JSON before", impossible);
+      throw new IllegalStateException(
+          "Failed to parse JSON that was already validated", impossible);
     }
     return ByteBuffer.wrap(bytes.toByteArray());
   }
 
-  /** Text without escapes, and whole numbers: most keys. */
+  /**
+   * Returns whether the key is a string without escapes or a non-negative integer, as most keys
+   * are.
+   */
   private static boolean isPlain(ByteBuffer json) {
     byte first = json.get(json.position());
     for (int i = json.position(); i < json.limit(); i++) {
@@ -80,7 +84,7 @@ public final class JsonKey {
           ? spelt
           : text;
     } catch (NumberFormatException _) {
-      return text; // Its exponent is beyond all bounds.
+      return text; // The exponent is too large for BigDecimal.
     }
   }
 }

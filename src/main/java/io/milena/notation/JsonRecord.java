@@ -15,22 +15,24 @@ import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A record as one JSON object: how streams and {@code milena consume --output json} write it, and
- * {@code /produce} and {@code milena produce --input json} read it, so that what one wrote the
- * other takes without loss.
+ * The JSON representation of a record. HTTP streams and {@code milena consume --output json} write
+ * it, and {@code /produce} and {@code milena produce --input json} read it without loss.
  *
- * <p>Bytes that are UTF-8 are text under {@code key} and {@code value}; others are Base64 under
- * {@code keyBase64} and {@code valueBase64}. Values that are other JSON than text are written as
- * they came, keys in their one spelling ({@link JsonKey}).
+ * <p>Valid UTF-8 is written as a string in {@code key} and {@code value}. Other bytes are written
+ * as Base64 in {@code keyBase64} and {@code valueBase64}. On input, a JSON value that is not a
+ * string is stored verbatim, and such a key is canonicalized ({@link JsonKey}).
  */
 public final class JsonRecord {
 
-  /** Is told of every field, and takes those that records have only where they are read. */
+  /** A callback that sees every field and handles those that are specific to the caller. */
   @FunctionalInterface
   public interface OwnField {
     /**
-     * @param json at the value
-     * @return whether it has taken the field, and the parser is at the value's end
+     * Offers a field to the caller.
+     *
+     * @param json the parser, positioned at the field's value
+     * @return whether the field was consumed, in which case the parser must be at the end of the
+     *     value
      */
     boolean take(String name, JsonParser json) throws IOException;
   }
@@ -67,12 +69,13 @@ public final class JsonRecord {
   }
 
   /**
-   * Reads one record. All of its own fields are told, even where another is refused.
+   * Parses one record. {@code ownFields} sees the remaining fields even after one has been
+   * rejected.
    *
-   * @param source one JSON object in UTF-8; the record refers to it
-   * @param what it is, for errors: "the line"
-   * @throws InputException when it is none, when a field is unknown, there twice, or has no value
-   *     that fits, and when anything follows the object
+   * @param source one JSON object in UTF-8; the returned record shares this array
+   * @param what describes the input in error messages, for example "the line"
+   * @throws InputException if the input is not a JSON object, a field is unknown, duplicated or
+   *     invalid, or anything follows the object
    */
   public static NewRecord read(byte[] source, String what, OwnField ownFields) {
     try (JsonParser json = SentJson.parser(source)) {
@@ -86,17 +89,17 @@ public final class JsonRecord {
   }
 
   /**
-   * Reads one record that is part of other JSON.
+   * Parses one record that is embedded in other JSON.
    *
-   * @param json at the record's beginning, afterwards at its end
-   * @param source what the parser parses; the record refers to it
-   * @throws IOException when it is no JSON
+   * @param json the parser, positioned at the start of the record; on return it is at the end
+   * @param source the parser's input; the returned record shares this array
+   * @throws IOException if the input is not valid JSON
    */
   public static NewRecord read(JsonParser json, byte[] source, String what, OwnField ownFields)
       throws IOException {
     if (json.currentToken() != JsonToken.START_OBJECT) {
       throw new InputException(
-          what + " is no JSON object such as {\"key\": \"k\", \"value\": \"v\"}");
+          what + " is not a JSON object such as {\"key\": \"k\", \"value\": \"v\"}");
     }
     JsonRecord reading = new JsonRecord(json, source, ownFields);
     InputException refused = SentJson.fields(json, reading::take);
@@ -127,7 +130,7 @@ public final class JsonRecord {
     }
   }
 
-  /** Data is the same field as text and as Base64. */
+  /** Maps a Base64 field to its text counterpart, so that specifying both counts as a duplicate. */
   private static String meant(String field) {
     return switch (field) {
       case "keyBase64" -> "key";
@@ -136,7 +139,7 @@ public final class JsonRecord {
     };
   }
 
-  /** Text as UTF-8, other JSON as it is. */
+  /** Returns a string as UTF-8, and any other JSON value verbatim. */
   private @Nullable ByteBuffer data(JsonToken token) throws IOException {
     return switch (token) {
       case VALUE_NULL -> null;
@@ -151,7 +154,7 @@ public final class JsonRecord {
         return ByteBuffer.wrap(Base64.getDecoder().decode(json.getText()));
       }
     } catch (IllegalArgumentException _) {
-      // Said below.
+      // Reported below.
     }
     throw new InputException(field + " is not Base64");
   }
@@ -173,7 +176,7 @@ public final class JsonRecord {
     }
   }
 
-  /** One of a list, as it is written: a name may come several times. */
+  /** Reads one header in the list form, which allows repeated names. */
   private void header() throws IOException {
     String name = null;
     ByteBuffer data = null;
@@ -208,7 +211,7 @@ public final class JsonRecord {
             + " \"VALUE\"}");
   }
 
-  /** Writes where a record is: the first fields of its object. */
+  /** Writes the topic, partition, offset and timestamp, which are the first fields of a record. */
   public static void writePlace(
       JsonGenerator json, String topic, int partition, long offset, long timestampMs)
       throws IOException {
@@ -219,7 +222,8 @@ public final class JsonRecord {
   }
 
   /**
-   * Writes a field with bytes: as text, or as Base64 under another name.
+   * Writes bytes as a string if they are valid UTF-8, and otherwise as Base64 in a field with the
+   * suffix {@code Base64}.
    *
    * @param field {@code key} or {@code value}
    */
@@ -237,7 +241,7 @@ public final class JsonRecord {
     }
   }
 
-  /** Writes the headers, as a list, since a name may come several times. */
+  /** Writes the headers as a list, because names may repeat. */
   public static void writeHeaders(JsonGenerator json, Header[] headers) throws IOException {
     json.writeArrayFieldStart("headers");
     for (Header header : headers) {

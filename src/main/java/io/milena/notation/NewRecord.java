@@ -6,12 +6,13 @@ import org.apache.kafka.common.header.Header;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A record to be written.
+ * A record to be produced.
  *
- * @param partition null to have it chosen: by the key, as Kafka's clients do, or any
- * @param timestampMs null for now
- * @param key null for none; what the buffer holds must stay as it is until the record is written
- * @param value the same; null is a tombstone
+ * @param partition the partition, or null to choose it by key as Kafka's clients do (any partition
+ *     if there is no key)
+ * @param timestampMs the timestamp, or null for the current time
+ * @param key the key, or null; the buffer's content must not change until the record is written
+ * @param value the value, with the same restriction, or null for a tombstone
  */
 public record NewRecord(
     @Nullable Integer partition,
@@ -24,7 +25,7 @@ public record NewRecord(
     headers = List.copyOf(headers);
   }
 
-  /** What it takes in memory, about. */
+  /** Returns the approximate memory size of this record. */
   public int sizeBytes() {
     int size = 64 + (key == null ? 0 : key.remaining()) + (value == null ? 0 : value.remaining());
     for (Header header : headers) {

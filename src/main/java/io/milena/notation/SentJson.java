@@ -22,35 +22,37 @@ import java.util.regex.Pattern;
 import org.apache.kafka.common.record.internal.RecordBatch;
 import org.jspecify.annotations.Nullable;
 
-/** Reads JSON that was sent or typed so that nothing of it is changed or dropped unseen. */
+/** Parses JSON input strictly, so that no part of it is silently changed or dropped. */
 public final class SentJson {
 
-  /** Takes one field of an object. */
+  /** A callback for one field of an object. */
   @FunctionalInterface
   public interface Field {
     /**
-     * @param value first token of the value, which the parser is at
-     * @throws InputException when the field is refused
+     * Consumes the field's value.
+     *
+     * @param value the first token of the value, at which the parser is positioned
+     * @throws InputException if the field is rejected
      */
     void take(String name, JsonToken value) throws IOException;
   }
 
-  /** What Jackson puts between quotes when it is wrong: a character or a word. */
+  /** Matches the unexpected character or word that Jackson quotes in a parse error. */
   private static final Pattern FOUND = Pattern.compile("^[^']*'(.+?)'(?: \\(code|:)");
 
-  /** What a client sent is repeated to it to this length. */
+  /** The maximum length of client input that is quoted in an error message. */
   private static final int SHOWN_CHARACTERS_MAX = 100;
 
-  /** What is read has a bound of its own, and so has all text in it. */
+  /** The string length is not limited here, because callers limit the size of the whole input. */
   private static final JsonFactory JSON =
       JsonFactory.builder()
-          // Keys are spelt with characters, not with escapes.
+          // Canonical keys contain characters, not escapes.
           .enable(JsonWriteFeature.COMBINE_UNICODE_SURROGATES_IN_UTF8)
           .streamReadConstraints(
               StreamReadConstraints.builder().maxStringLength(Integer.MAX_VALUE).build())
           .build();
 
-  /** Text that is read is refused where no bytes can be made of it. */
+  /** A parser that rejects strings that cannot be encoded as UTF-8. */
   private static final class WholeText extends JsonParserDelegate {
 
     WholeText(JsonParser json) {
@@ -66,11 +68,11 @@ public final class SentJson {
   private SentJson() {}
 
   /**
-   * A parser, to be closed.
+   * Creates a parser, which the caller must close.
    *
-   * @param source in UTF-8
-   * @return refuses text with half a surrogate pair by an {@link InputException}
-   * @throws IOException when the source is something else
+   * @param source JSON in UTF-8
+   * @return a parser that throws {@link InputException} for a string with an unpaired surrogate
+   * @throws IOException if the source is not valid UTF-8
    */
   public static JsonParser parser(byte[] source) throws IOException {
     if (!Utf8.isValid(source)) {
@@ -79,19 +81,19 @@ public final class SentJson {
     return new WholeText(JSON.createParser(source));
   }
 
-  /** The same for what has been read before, as a part of something else. */
+  /** Creates a parser for part of an input that has already been validated. */
   public static JsonParser parser(ByteBuffer source) throws IOException {
     return new WholeText(
         JSON.createParser(
             source.array(), source.arrayOffset() + source.position(), source.remaining()));
   }
 
-  /** Writes JSON in UTF-8; to be closed. */
+  /** Creates a UTF-8 generator, which the caller must close. */
   public static JsonGenerator generator(OutputStream out) throws IOException {
     return JSON.createGenerator(out);
   }
 
-  /** The beginning of what a client sent, for an error. */
+  /** Truncates client input for quoting in an error message. */
   public static String shown(String sent) {
     return sent.length() > SHOWN_CHARACTERS_MAX
         ? sent.substring(0, SHOWN_CHARACTERS_MAX) + "..."
@@ -99,14 +101,14 @@ public final class SentJson {
   }
 
   /**
-   * Says what is wrong with JSON, and where, in words that need no knowledge of the parser.
+   * Returns an exception that describes a parse error and its position without parser jargon.
    *
-   * @param what was to be JSON
+   * @param what describes the input in the message
    */
   public static InputException notJson(String what, IOException wrong) {
     if (!(wrong instanceof JsonProcessingException parsing)) {
       return new InputException(
-          what + " is not UTF-8, as JSON is: bytes that are no text are sent as Base64");
+          what + " is not UTF-8, which JSON requires: send binary data as Base64");
     }
     JsonLocation at = parsing.getLocation();
     String where =
@@ -126,19 +128,19 @@ public final class SentJson {
       return "it is nested too deeply, or a number or name is too long";
     }
     Matcher found = FOUND.matcher(wrong.getOriginalMessage());
-    return found.find() ? "unexpected " + shown(found.group(1)) : "something is wrong";
+    return found.find() ? "unexpected " + shown(found.group(1)) : "syntax error";
   }
 
   /**
-   * The value that a parser is at, as the bytes it came as: checked, never made into objects and
-   * back. The parser is at its end afterwards.
+   * Returns the original bytes of the parser's current value, validated but not reserialized. On
+   * return, the parser is at the end of the value.
    *
-   * @param source what the parser parses; the result is part of it
+   * @param source the parser's input; the result shares this array
    */
   public static ByteBuffer raw(JsonParser json, byte[] source) throws IOException {
     long from = json.currentTokenLocation().getByteOffset();
     if (from < 0) {
-      // Jackson reads UTF-16 and UTF-32, too, but does not tell where it is.
+      // Jackson also reads UTF-16 and UTF-32, but reports no byte offsets for them.
       throw new InputException("JSON has to be in UTF-8");
     }
     return ByteBuffer.wrap(source, (int) from, lengthBytes(json, from));
@@ -147,7 +149,7 @@ public final class SentJson {
   private static int lengthBytes(JsonParser json, long from) throws IOException {
     JsonToken token = json.currentToken();
     if (token.isScalarValue() && token != JsonToken.VALUE_STRING) {
-      // The text of numbers and literals is what was written, in ASCII.
+      // Numbers and literals are ASCII, so their text length equals their length in bytes.
       return json.getTextLength();
     }
     json.skipChildren();
@@ -156,13 +158,13 @@ public final class SentJson {
   }
 
   /**
-   * Takes every field of the object that a parser is at the beginning of, also what is behind one
-   * that is refused.
+   * Passes every field of the object at the parser's position to the callback, continuing after a
+   * rejected field.
    *
-   * @return why the first of these was refused; null when none was
-   * @throws IOException when it is no JSON
+   * @return the exception for the first rejected field, or null if there is none
+   * @throws IOException if the input is not valid JSON
    */
-  @SuppressWarnings("ReferenceEquality") // The parser's own object.
+  @SuppressWarnings("ReferenceEquality") // Parsing contexts are compared by identity.
   public static @Nullable InputException fields(JsonParser json, Field field) throws IOException {
     JsonStreamContext object = json.getParsingContext();
     InputException first = null;
@@ -181,11 +183,12 @@ public final class SentJson {
   }
 
   /**
-   * Notes that an object has a field: of two with one name, one would be lost unseen.
+   * Records that an object has a field and rejects duplicates, since one of them would be silently
+   * lost.
    *
-   * @param seen what this returned for the field before it; 0 for the first
-   * @param known names of the fields that the object may have, 31 at most
-   * @throws InputException when it is the second of its name
+   * @param seen the result of this method for the previous field, or 0 for the first
+   * @param known the allowed field names, at most 31
+   * @throws InputException if the field is a duplicate
    */
   public static int once(int seen, List<String> known, String field) {
     int place = known.indexOf(field);
@@ -193,15 +196,15 @@ public final class SentJson {
       return seen;
     }
     if ((seen >> place & 1) != 0) {
-      throw new InputException("there are two fields " + field + ": send one");
+      throw new InputException("duplicate field " + field + ": send it only once");
     }
     return seen | 1 << place;
   }
 
   /**
-   * The whole number that a parser is at, or null.
+   * Returns the parser's current value as an integer, or null for a JSON null.
    *
-   * @throws InputException when it is something else, or too large for an {@code int}
+   * @throws InputException if it is not an integer or does not fit in an {@code int}
    */
   public static @Nullable Integer intOrNull(JsonParser json, String field) throws IOException {
     Long number = longOrNull(json, field);
@@ -211,7 +214,7 @@ public final class SentJson {
     return number == null ? null : number.intValue();
   }
 
-  /** The same for a {@code long}. */
+  /** Like {@link #intOrNull}, for a {@code long}. */
   public static @Nullable Long longOrNull(JsonParser json, String field) throws IOException {
     JsonToken token = json.currentToken();
     if (token == JsonToken.VALUE_NULL) {
@@ -221,17 +224,17 @@ public final class SentJson {
       try {
         return Long.valueOf(json.getText());
       } catch (NumberFormatException _) {
-        // Said below.
+        // Reported below.
       }
     }
-    throw new InputException(field + " is no whole number, or too large");
+    throw new InputException(field + " is not a whole number, or is too large");
   }
 
   /**
-   * The timestamp that a parser is at, in milliseconds since 1970; null for none, which records of
-   * old clients have as -1.
+   * Returns the parser's current value as a timestamp in epoch milliseconds. Returns null for a
+   * JSON null and for -1, which marks records from old clients that have no timestamp.
    *
-   * @throws InputException when it is something else
+   * @throws InputException if it is not a valid timestamp
    */
   public static @Nullable Long timestampOrNull(JsonParser json) throws IOException {
     Long timestamp = longOrNull(json, "timestamp");
@@ -239,9 +242,9 @@ public final class SentJson {
   }
 
   /**
-   * The same timestamp.
+   * Validates a timestamp and returns it.
    *
-   * @throws InputException for one before 1970, which no record can have
+   * @throws InputException if it is negative, which Kafka records do not allow
    */
   public static long timestamp(long timestampMs) {
     if (timestampMs < 0) {
@@ -251,15 +254,16 @@ public final class SentJson {
     return timestampMs;
   }
 
-  /** A field that a resource does not know is misspelt, or means something that is not done. */
+  /** Returns the exception for an unknown field, which is either misspelled or unsupported. */
   public static InputException unknown(String field) {
     return new InputException("Unrecognized field: " + shown(field));
   }
 
-  /** Makes sure that nothing follows the one value that a body or a message has. */
+  /** Checks that nothing follows the single JSON value of a request body or message. */
   public static void end(JsonParser json) throws IOException {
     if (json.nextToken() != null) {
-      throw new InputException("there is more behind the JSON object: send one at a time");
+      throw new InputException(
+          "unexpected content after the JSON object: send one object at a time");
     }
   }
 }

@@ -9,56 +9,56 @@ import java.util.Map;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * A place in partitions as a person names it, the same wherever one can be given: in {@code
- * consume}, {@code groups reset-offsets}, {@code /stream?from=} and {@code offsets:reset}.
+ * A user-specified position in a topic's partitions. {@code consume}, {@code groups reset-offsets},
+ * {@code /stream?from=} and {@code offsets:reset} share this syntax:
  *
  * <pre>
- * earliest                      the first record there is
- * latest                        after the last one
+ * earliest                      the log start offset
+ * latest                        the end offset
  * 42                            an offset
- * -5                            so many before the end
- * 2026-01-31T12:00:00+01:00     the first record that is not older; without a zone it is UTC
+ * -5                            five offsets before the end
+ * 2026-01-31T12:00:00+01:00     the first record at or after this time; UTC without a zone
  * 2026-01-31                    the same, at midnight
- * -15m                          the same, so long ago: any {@link DurationText}
- * timestamp:1769860800000       the same, in milliseconds since 1970
+ * -15m                          the same, relative to now: any {@link DurationText}
+ * timestamp:1769860800000       the same, in epoch milliseconds
  * </pre>
  *
- * {@code timestamp:} may stand before every time.
+ * Any time may have the prefix {@code timestamp:}.
  */
 public sealed interface StartOffset {
 
-  /** How it is written, for help and errors. */
+  /** A description of the syntax, for help texts and error messages. */
   String SYNTAX =
       "earliest, latest, an offset, -5 (the last five), or a time: 2026-01-31,"
           + " 2026-01-31T12:00:00+01:00 (UTC without a zone), -15m, -3d,"
           + " timestamp:1769860800000 (milliseconds)";
 
-  /** Before a time; only so can it be in milliseconds, as a number alone is an offset. */
+  /** The prefix of a time. Epoch milliseconds require it, because a bare number is an offset. */
   String TIMESTAMP = "timestamp:";
 
-  /** From here on a number is rather a time, of 1973 or later, than an offset that is too large. */
+  /** The value from which an out-of-range offset is assumed to be a timestamp (1973 or later). */
   long TIME_LEAST_MS = 100_000_000_000L;
 
-  /** The first record there is. */
+  /** The log start offset. */
   record Earliest() implements StartOffset {}
 
-  /** After the last record there is. */
+  /** The end offset. */
   record Latest() implements StartOffset {}
 
   /** The record with this offset. */
   record At(long offset) implements StartOffset {}
 
-  /** So many offsets before the end. */
+  /** The position {@code count} offsets before the end. */
   record BeforeEnd(long count) implements StartOffset {}
 
   /** The first record with this timestamp (milliseconds since 1970, UTC) or a later one. */
   record AtTime(long timestampMs) implements StartOffset {}
 
   /**
-   * Reads a place.
+   * Parses a position.
    *
-   * @param nowMs what relative times such as {@code -15m} count from
-   * @throws InputException where the text is none of {@link #SYNTAX}
+   * @param nowMs the reference time for relative times such as {@code -15m}
+   * @throws InputException if the text does not match {@link #SYNTAX}
    */
   static StartOffset parse(String text, long nowMs) {
     String word = text.strip().toLowerCase(Locale.ROOT);
@@ -77,16 +77,16 @@ public sealed interface StartOffset {
       };
     } catch (IllegalArgumentException | InputException _) {
       throw new InputException(
-          "'%s' is no place to begin: say %s".formatted(SentJson.shown(text), SYNTAX));
+          "'%s' is not a valid start position: specify %s".formatted(SentJson.shown(text), SYNTAX));
     }
   }
 
   /**
-   * Refuses an offset that lies behind the end of every partition: who copies it from a record's
-   * timestamp means a time.
+   * Rejects an offset that is beyond the end of every partition, because it was probably meant as a
+   * timestamp.
    *
-   * @param reached what comes closest to it in each partition
-   * @param least the smallest offset that is refused; smaller ones have the end in their place
+   * @param reached the closest available offset in each partition
+   * @param least the smallest offset to reject; smaller ones are later clamped to the end offset
    */
   default void refuseBeyond(Collection<Long> reached, long least) {
     if (this instanceof At(long offset)
@@ -94,7 +94,7 @@ public sealed interface StartOffset {
         && !reached.isEmpty()
         && reached.stream().allMatch(each -> each < offset)) {
       throw new InputException(
-          "no partition goes as far as offset %d, but to %d at most: for a time say %s%d or %s"
+          "offset %d is beyond the end of every partition (the highest is %d): for a time, specify %s%d or %s"
               .formatted(
                   offset,
                   Collections.max(reached),
@@ -105,12 +105,12 @@ public sealed interface StartOffset {
   }
 
   /**
-   * The offset in each partition, within what the partition holds.
+   * Returns the offset for each partition, clamped to the partition's range.
    *
    * @param starts the first offset of each partition, inclusive
-   * @param ends the end of each partition, exclusive
-   * @param found for a time: the first record that is not older; -1, or nothing, where there is
-   *     none
+   * @param ends the end offset of each partition, exclusive
+   * @param found for a time, the offset of the first record at or after it; -1 or absent if there
+   *     is none
    */
   default Map<TopicPartition, Long> resolve(
       Map<TopicPartition, Long> starts,
@@ -122,14 +122,12 @@ public sealed interface StartOffset {
     return resolved;
   }
 
-  /**
-   * The offset or, where a partition does not hold it, the nearest that it does; its end counts.
-   */
+  /** Clamps an offset to the range from {@code start} to {@code end}, both inclusive. */
   static long within(long offset, long start, long end) {
     return Math.clamp(offset, start, Math.max(start, end));
   }
 
-  /** As {@link #resolve}, whatever the partitions hold. */
+  /** Like {@link #resolve}, but does not clamp an explicit offset. */
   default Map<TopicPartition, Long> wanted(
       Map<TopicPartition, Long> starts,
       Map<TopicPartition, Long> ends,
@@ -142,7 +140,7 @@ public sealed interface StartOffset {
     return resolved;
   }
 
-  /** The same in one partition. */
+  /** Returns the unclamped offset for one partition. */
   default long wanted(long start, long end, long found) {
     return switch (this) {
       case Earliest _ -> start;

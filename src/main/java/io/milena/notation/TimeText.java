@@ -10,12 +10,13 @@ import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Points in time as a person writes them. */
+/** Parses user-specified points in time. */
 public final class TimeText {
 
   /**
-   * ISO 8601, and what people make of it: a space for the T, hours without minutes in the zone. In
-   * a URL a plus sign means a space, so that before a zone one may stand for the other.
+   * Matches ISO 8601 and common variants: a space instead of the T, and a zone offset without
+   * minutes. A space is also accepted as the plus sign of the offset, because URL decoding turns a
+   * plus into a space.
    */
   private static final Pattern ABSOLUTE =
       Pattern.compile(
@@ -25,11 +26,11 @@ public final class TimeText {
   private TimeText() {}
 
   /**
-   * Reads a time.
+   * Parses an absolute or relative time.
    *
-   * @param isMarked whether a number alone is one, in milliseconds since 1970
-   * @return milliseconds since 1970, UTC; 0 for what was before
-   * @throws IllegalArgumentException when it is none
+   * @param isMarked whether a bare number is accepted as epoch milliseconds
+   * @return the time in epoch milliseconds, or 0 for a time before 1970
+   * @throws IllegalArgumentException if the text is not a time
    */
   static long parse(String text, long nowMs, boolean isMarked) {
     if (text.startsWith("-")) {

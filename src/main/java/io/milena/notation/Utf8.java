@@ -6,12 +6,17 @@ import java.nio.charset.CodingErrorAction;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
-/** Text as bytes and back, without the replacement characters that Java puts in where it can't. */
+/**
+ * Strict UTF-8 conversions that report invalid input instead of substituting replacement
+ * characters.
+ */
 public final class Utf8 {
 
   private Utf8() {}
 
-  /** The text, or null when the bytes are no UTF-8; the buffer's position does not move. */
+  /**
+   * Decodes bytes without moving the buffer's position. Returns null if they are not valid UTF-8.
+   */
   public static @Nullable String decode(ByteBuffer bytes) {
     try {
       return StandardCharsets.UTF_8
@@ -26,10 +31,10 @@ public final class Utf8 {
   }
 
   /**
-   * The text itself.
+   * Checks that text can be encoded as UTF-8 and returns it.
    *
-   * @throws InputException when it has half a surrogate pair, which is no character: UTF-8 has no
-   *     bytes for it, and Java would write a question mark
+   * @throws InputException if it has an unpaired surrogate, which Java would encode as a question
+   *     mark
    */
   public static String whole(String text) {
     for (int i = 0; i < text.length(); i++) {
@@ -39,7 +44,7 @@ public final class Utf8 {
             || i + 1 == text.length()
             || !Character.isLowSurrogate(text.charAt(i + 1))) {
           throw new InputException(
-              "half a surrogate pair, \\u%04x, is no character: was a text cut within an emoji?"
+              "unpaired surrogate \\u%04x: the text may have been truncated in the middle of an emoji"
                   .formatted((int) character));
         }
         i++;
@@ -48,12 +53,12 @@ public final class Utf8 {
     return text;
   }
 
-  /** A text for people: what is no character in it is a question mark. */
+  /** Returns the text for display, with unpaired surrogates replaced by question marks. */
   public static String printable(String text) {
     return new String(text.getBytes(StandardCharsets.UTF_8), StandardCharsets.UTF_8);
   }
 
-  /** Whether bytes are UTF-8. */
+  /** Returns whether the bytes are valid UTF-8. */
   static boolean isValid(byte[] bytes) {
     int all = 0;
     for (byte each : bytes) {

@@ -1,7 +1,7 @@
 /**
- * How people and programs write records, and places in a log, as text: one way for the command line
- * and for HTTP. What is written is taken as it is, or refused with an {@link
- * io.milena.notation.InputException} that says why.
+ * The text formats for records and log positions that the CLI and the HTTP API share. Input is
+ * either accepted unchanged or rejected with an {@link io.milena.notation.InputException} that
+ * gives the reason.
  */
 @NullMarked
 package io.milena.notation;

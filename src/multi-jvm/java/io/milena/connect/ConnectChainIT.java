@@ -241,7 +241,7 @@ class ConnectChainIT {
     assertThat(chain.milena(0, "connect errors search --retry --cause " + one))
         .contains("1 sent again, 0 dropped");
     assertThat(chain.milena(ExitCode.CONFLICT, "connect errors search --retry"))
-        .contains("for 1 of 2 there is a later record");
+        .contains("1 of 2 dead letters would overwrite a later record");
     assertThat(chain.milena(0, "connect errors search --retry --outdated drop"))
         .contains("1 sent again, 1 dropped");
     chain.awaitEqual();

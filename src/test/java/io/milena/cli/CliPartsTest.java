@@ -25,7 +25,7 @@ class CliPartsTest {
 
   @Test
   void failuresAreToldWithSubjectReasonAndExitCode() {
-    assertFailure(new TopicExistsException("x"), ExitCode.CONFLICT, "exists already");
+    assertFailure(new TopicExistsException("x"), ExitCode.CONFLICT, "already exists");
     assertFailure(new GroupNotEmptyException("x"), ExitCode.CONFLICT, "members");
     assertFailure(new UnknownTopicOrPartitionException("x"), ExitCode.NOT_FOUND, "does not exist");
     assertFailure(new TimeoutException("slow"), ExitCode.UNREACHABLE, "--timeout");
@@ -33,7 +33,7 @@ class CliPartsTest {
         new TimeoutException("Topic t not present in metadata after 60000 ms."),
         ExitCode.NOT_FOUND,
         "topics create");
-    assertFailure(new ClusterAuthorizationException("x"), ExitCode.FAILURE, "not authorised");
+    assertFailure(new ClusterAuthorizationException("x"), ExitCode.FAILURE, "not authorized");
     assertFailure(new IllegalStateException("odd"), ExitCode.FAILURE, "--debug");
   }
 

@@ -110,7 +110,7 @@ class CommandLineTest {
     assertThat(run((arguments + " --bootstrap " + refusingAddress()).split(" ")))
         .isEqualTo(ExitCode.UNREACHABLE);
     assertThat(err.toString())
-        .contains("no broker answers at 127.0.0.1:", "connection refused", "bin/milena start");
+        .contains("no broker is reachable at 127.0.0.1:", "connection refused", "bin/milena start");
   }
 
   /** A node may be about to start there. */
@@ -124,7 +124,7 @@ class CommandLineTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"HTTP/1.1 400 Bad, an HTTP server answers there", "220 mail, no Kafka listener"})
+  @CsvSource({"HTTP/1.1 400 Bad, it is an HTTP server", "220 mail, not a Kafka listener"})
   void whoeverElseListensThereIsRecognised(String greeting, String told) throws Exception {
     try (ServerSocket other = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
       Thread server =
@@ -139,7 +139,7 @@ class CommandLineTest {
               });
       assertThat(run("consume", "t", "--bootstrap", "127.0.0.1:" + other.getLocalPort()))
           .isEqualTo(ExitCode.UNREACHABLE);
-      assertThat(err.toString()).contains("no broker answers at 127.0.0.1:", told);
+      assertThat(err.toString()).contains("no broker is reachable at 127.0.0.1:", told);
       server.join();
     }
   }
@@ -156,7 +156,7 @@ class CommandLineTest {
     assertThat(run("status", "--data", directory.toString())).isEqualTo(ExitCode.NOT_FOUND);
     assertThat(out.toString()).contains("not running");
     assertThat(run("stop", "--data", directory.toString())).isEqualTo(ExitCode.NOT_FOUND);
-    assertThat(err.toString()).contains("no node runs on " + directory);
+    assertThat(err.toString()).contains("no node is running on " + directory);
   }
 
   @Test
@@ -172,7 +172,7 @@ class CommandLineTest {
           data.resolve("milena.ready"),
           "pid=%d%nkafka=127.0.0.1:%d%n".formatted(node.pid(), hanging.getLocalPort()));
       assertThat(run("status", "--data", data.toString())).isEqualTo(ExitCode.UNREACHABLE);
-      assertThat(out.toString()).contains("running (pid " + node.pid(), "does not answer");
+      assertThat(out.toString()).contains("running (pid " + node.pid(), "not responding");
     } finally {
       node.destroy();
     }

@@ -107,7 +107,7 @@ class LeaderlessPartitionTest {
             "cannot use its log",
             "'bin/milena cluster'",
             "'bin/milena topics describe t'",
-            "--partition can name the others");
+            "use --partition to select the other partitions");
   }
 
   @Test
@@ -122,7 +122,10 @@ class LeaderlessPartitionTest {
   void theOtherPartitionsAreReadAndWritten() {
     assertThat(run("produce t " + lines)).as(err.toString()).isEqualTo(ExitCode.OK);
     assertThat(err.toString())
-        .contains("has no leader", "Records whose key belongs there", "produced 3 records to t");
+        .contains(
+            "has no leader",
+            "Records whose keys map to such a partition",
+            "produced 3 records to t");
     assertThat(run("consume t --partition " + led + " --format ")).isEqualTo(ExitCode.OK);
   }
 

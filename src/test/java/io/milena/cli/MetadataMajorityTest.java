@@ -54,12 +54,12 @@ class MetadataMajorityTest {
     assertThat(out.toString())
         .contains(
             "no leader: 2 of its voters (node 1, node 2, node 3) must be running",
-            "No answer from nodes 2, 3: start them again",
+            "No response from nodes 2, 3: start them again",
             "node 2 does not respond");
-    assertThat(out.toString().lines().filter(line -> line.contains("no answer"))).hasSize(2);
+    assertThat(out.toString().lines().filter(line -> line.contains("no response"))).hasSize(2);
 
     assertThat(run("status")).isEqualTo(ExitCode.UNREACHABLE);
-    assertThat(out.toString()).contains("No answer from nodes 2, 3");
+    assertThat(out.toString()).contains("No response from nodes 2, 3");
   }
 
   private int run(String command) {

@@ -104,7 +104,7 @@ class SecuredNodeCommandsTest {
                 "produce orders %s --key-separator== --key-schema %s --schema %s --reference item.proto --message Order"
                         .formatted(lines, key, schema)
                     + ofNode()))
-        .contains("line 2: the value does not go with schema", "itme", "produced 1 record");
+        .contains("line 2: the value does not match schema", "itme", "produced 1 record");
 
     Connection owner = CommandLine.populateCommand(new Connection(), ofNode().strip().split(" "));
     ConsumerRecord<byte[], byte[]> record;
@@ -167,7 +167,7 @@ class SecuredNodeCommandsTest {
     assertThat(run(ExitCode.USAGE, use)).contains("--authority");
     Path wrong = Files.writeString(directory.resolve("other.pem"), Pem.of(other.chain()));
     assertThat(run(ExitCode.USAGE, use.replace(certificate.toString(), wrong.toString())))
-        .contains("is not for 127.0.0.1");
+        .contains("is not valid for 127.0.0.1");
     run(ExitCode.OK, "certs use --authority " + authority + ofCopy);
     Files.setLastModifiedTime(
         copy.file(SecuredDefaults.TRUSTED), FileTime.from(now.minusSeconds(60)));

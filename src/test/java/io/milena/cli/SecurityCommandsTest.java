@@ -56,14 +56,14 @@ class SecurityCommandsTest {
   void noUserLooksLikeAnother() {
     for (String name : List.of("ad\u00admin", "admin\u00a0", "ad\u200bmin")) {
       assertThat(run(ExitCode.USAGE, "users create " + name + " --password-file " + password))
-          .contains("nobody sees");
+          .contains("invisible characters");
     }
   }
 
   @Test
   void usersComeAndGo() {
     String create = "users create ana --password-file " + password;
-    assertThat(run(ExitCode.OK, create)).contains("less than 8 characters");
+    assertThat(run(ExitCode.OK, create)).contains("fewer than 8 characters");
     assertThat(run(ExitCode.CONFLICT, create)).contains("users password ana");
     run(ExitCode.OK, "users password ana --password-file " + password);
     run(ExitCode.NOT_FOUND, "users password ben --password-file " + password);
@@ -126,7 +126,7 @@ class SecurityCommandsTest {
   @Test
   void aRuleThatWouldNeverApplyIsRefused() {
     String add = "acls add --user eve --operation Read --topic t --deny --host ";
-    assertThat(run(ExitCode.USAGE, add + "localhost")).contains("localhost is no IP address");
+    assertThat(run(ExitCode.USAGE, add + "localhost")).contains("localhost is not an IP address");
     run(ExitCode.USAGE, add + "10.0.0.0/33");
     run(ExitCode.OK, add + "10.0.0.0/8");
     String explain = "acls explain --user eve --operation Read --topic t";

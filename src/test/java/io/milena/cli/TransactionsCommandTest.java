@@ -35,9 +35,9 @@ class TransactionsCommandTest {
       assertThat(run(node, "cluster")).isEqualTo(ExitCode.OK);
       assertThat(out.toString()).as("a transaction that has just begun").doesNotContain("wait in");
       assertThat(run(node, "transactions find-hanging")).isEqualTo(ExitCode.OK);
-      assertThat(err.toString()).contains("no transaction hangs; 1 are open");
+      assertThat(err.toString()).contains("no hanging transactions; 1 are open");
       assertThat(run(node, "transactions abort t 0 --producer 0")).isEqualTo(ExitCode.CONFLICT);
-      assertThat(err.toString()).contains("does not hang");
+      assertThat(err.toString()).contains("is not hanging");
       assertThat(run(node, "transactions abort t 0 --producer 7")).isEqualTo(ExitCode.NOT_FOUND);
       assertThat(run(node, "transactions abort t 5 --producer 0")).isEqualTo(ExitCode.NOT_FOUND);
       assertThat(err.toString()).contains("topic 't' has no partition 5");
@@ -52,7 +52,7 @@ class TransactionsCommandTest {
       assertThat(run(node, "transactions abort t 0 --producer 0")).isEqualTo(ExitCode.OK);
       assertThat(out.toString()).contains("aborted: producer 0 in t-0");
       assertThat(run(node, "transactions find-hanging")).isEqualTo(ExitCode.OK);
-      assertThat(err.toString()).contains("no transaction hangs; 0 are open");
+      assertThat(err.toString()).contains("no hanging transactions; 0 are open");
     }
   }
 

@@ -341,7 +341,7 @@ class RestV2Test {
             "{\"records\":[{\"value\":" + "[".repeat(2_000),
             "it is nested too deeply",
             "{\"records\":[{\"value\":01}]}",
-            "something is wrong at column ");
+            "syntax error at column ");
     for (Map.Entry<String, String> each : reasons.entrySet()) {
       HttpResponse<String> refused = http.send("POST", "/topics/words", JSON, each.getKey());
       assertThat(refused.statusCode()).isEqualTo(400);

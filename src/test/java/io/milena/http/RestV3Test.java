@@ -363,7 +363,7 @@ class RestV3Test {
     String answer = postRecords(records, String.join(" ", wrong));
     assertThat(answer.lines()).hasSize(wrong.size()).allMatch(each -> each.contains("400"));
     assertThat(answer)
-        .contains("Unrecognized field: valeu", "two fields value", "two fields data")
+        .contains("Unrecognized field: valeu", "duplicate field value", "duplicate field data")
         .contains("data=1 is not a string")
         .contains("data=[1] is not a base64 string");
     String entry = "{\"entries\":[{\"id\":\"a\",\"value\":{\"data\":1e400}}]}";
@@ -474,7 +474,7 @@ class RestV3Test {
           .isEqualTo(target[1]);
     }
     assertThat(http.send("POST", group + "/offsets:reset", JSON, "{\"to\":\"soon\"}").body())
-        .contains("'soon' is no place");
+        .contains("'soon' is not a valid start position");
     assertThat(http.send("POST", group + "/offsets:reset", JSON, "{}").statusCode()).isEqualTo(400);
     assertThat(http.send("DELETE", group, JSON, "").statusCode()).isEqualTo(204);
     assertThat(http.get(group).statusCode()).isEqualTo(404);

@@ -120,8 +120,8 @@ class SentRecordsTest {
                 "{\"id\":\"\\ud83d\",\"value\":\"b\"}"))
         .satisfiesExactly(
             written -> assertThat(written).contains("offset"),
-            refused -> assertThat(refused).contains("half a surrogate pair"),
-            refused -> assertThat(refused).contains("half a surrogate pair"),
+            refused -> assertThat(refused).contains("unpaired surrogate"),
+            refused -> assertThat(refused).contains("unpaired surrogate"),
             refused -> assertThat(refused).contains("Unrecognized field: t?"),
             written -> assertThat(written).contains("offset"));
     String batch =

@@ -309,7 +309,7 @@ class SharedStreamsTest {
     assertThat(receipts.poll(60, TimeUnit.SECONDS).path("error_code").asInt()).isEqualTo(40403);
     for (String _ : twice) {
       assertThat(receipts.poll(60, TimeUnit.SECONDS).path("message").asText())
-          .isEqualTo("there are two fields value: send one");
+          .isEqualTo("duplicate field value: send it only once");
     }
     socket.sendClose(WebSocket.NORMAL_CLOSURE, "").get(60, TimeUnit.SECONDS);
     assertThat(http.get("/stream?topics=pushed&from=earliest&follow=false").body().lines().count())

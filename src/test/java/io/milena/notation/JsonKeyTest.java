@@ -57,7 +57,7 @@ class JsonKeyTest {
       value = {
         "\"cut \\ud83d\" | surrogate",
         "{\"\\ude00\":1} | surrogate",
-        "{\"a\":1,\"\\u0061\":2} | twice"
+        "{\"a\":1,\"\\u0061\":2} | duplicate field"
       })
   void whatHasNoOneSpellingIsRefused(String sent, String reason) {
     assertThatThrownBy(() -> key(sent))

@@ -60,7 +60,7 @@ class JsonRecordTest {
   void halfASurrogatePairInTextIsRefused(String record) {
     assertThatThrownBy(() -> read(record))
         .isInstanceOf(InputException.class)
-        .hasMessageContaining("half a surrogate pair");
+        .hasMessageContaining("unpaired surrogate");
   }
 
   @Test

@@ -2,11 +2,11 @@ package io.milena.cli.acls;
 
 import picocli.CommandLine.Command;
 
-/** The family of commands about ACLs. */
+/** The parent of the {@code acls} subcommands. */
 @Command(
     name = "acls",
     mixinStandardHelpOptions = true,
-    description = "Say who may do what, and find out why somebody may not.",
+    description = "Manage ACLs and explain authorization decisions.",
     synopsisSubcommandLabel = "COMMAND",
     subcommands = {ListCommand.class, AddCommand.class, RemoveCommand.class, ExplainCommand.class},
     footerHeading = "%nExamples:%n",

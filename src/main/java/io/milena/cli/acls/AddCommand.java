@@ -14,15 +14,15 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Adds rules. */
+/** Adds ACLs. */
 @Command(
     name = "add",
     mixinStandardHelpOptions = true,
     sortOptions = false,
     description = {
-      "Allow somebody something, or deny it.",
-      "What is denied stays so, whatever other rules allow. To allow reading, writing, deleting or"
-          + " altering is to allow describing."
+      "Add ACLs that allow or deny operations.",
+      "A deny ACL overrides all allow ACLs. Allowing Read, Write, Delete or Alter also allows"
+          + " Describe."
     },
     footerHeading = "%nExamples:%n",
     footer = {
@@ -34,10 +34,10 @@ final class AddCommand implements Callable<Integer> {
 
   @Mixin private RuleOptions rule = new RuleOptions();
 
-  @Option(names = "--prefix", description = "The names are what those of the resources begin with.")
+  @Option(names = "--prefix", description = "Treat the resource names as prefixes.")
   private boolean isPrefix;
 
-  @Option(names = "--deny", description = "Deny it.")
+  @Option(names = "--deny", description = "Deny the operations instead of allowing them.")
   private boolean isDenied;
 
   @Mixin private Connection connection = new Connection();
@@ -53,7 +53,7 @@ final class AddCommand implements Callable<Integer> {
       for (Acl each : rules) {
         String name = Explanation.inWords(each);
         try {
-          Failures.await(added.get(each.toBinding()), "add the rule that " + name);
+          Failures.await(added.get(each.toBinding()), "add the ACL that " + name);
           several.done(name, "added");
         } catch (CliException refusal) {
           several.refused(name, refusal);

@@ -27,12 +27,12 @@ import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** Tells why somebody may do something, or may not. */
+/** Explains why an operation is allowed or denied for a principal. */
 @Command(
     name = "explain",
     mixinStandardHelpOptions = true,
     sortOptions = false,
-    description = "Tell which rule allows or denies something, or which is missing.",
+    description = "Show which ACL allows or denies an operation, or which ACL is missing.",
     footerHeading = "%nExamples:%n",
     footer = {
       "  bin/milena acls explain --user ana --operation Write --topic orders",
@@ -53,7 +53,7 @@ final class ExplainCommand implements Callable<Integer> {
     var report = Output.array();
     try (Admin admin = connection.admin()) {
       Collection<AclBinding> acls =
-          Failures.await(admin.describeAcls(AclBindingFilter.ANY).values(), "read the rules");
+          Failures.await(admin.describeAcls(AclBindingFilter.ANY).values(), "read the ACLs");
       AclRules rules = rules(admin, acls.stream().map(Acl::of).toList());
       for (Acl asked : rule.rules(false, false)) {
         KafkaPrincipal principal = Principals.parse(asked.principal());
@@ -98,7 +98,10 @@ final class ExplainCommand implements Callable<Integer> {
     return ExitCode.OK;
   }
 
-  /** The rules of the cluster, with the settings of one of its nodes. */
+  /**
+   * Returns an evaluator for the ACLs that uses the authorizer settings of one of the cluster's
+   * nodes.
+   */
   private static AclRules rules(Admin admin, List<Acl> acls) {
     String node =
         Failures.await(admin.describeCluster().nodes(), "find a node").iterator().next().idString();

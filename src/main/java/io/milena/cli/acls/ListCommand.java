@@ -24,29 +24,29 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Lists rules. */
+/** Lists ACLs. */
 @Command(
     name = "list",
     mixinStandardHelpOptions = true,
     sortOptions = false,
-    description = "List the rules: all, or those of a user or about a topic.",
+    description = "List ACLs, optionally filtered by user or topic.",
     footerHeading = "%nExamples:%n",
     footer = {
       "  bin/milena acls list",
-      "  bin/milena acls list --topic orders          # also by prefix, and for all topics"
+      "  bin/milena acls list --topic orders          # includes prefix and wildcard ACLs"
     })
 final class ListCommand implements Callable<Integer> {
 
   @Option(
       names = {"-u", "--user"},
       paramLabel = "NAME",
-      description = "Only of this user.")
+      description = "Only this user's ACLs.")
   private @Nullable String user;
 
   @Option(
       names = {"-t", "--topic"},
       paramLabel = "TOPIC",
-      description = "Only what concerns this topic.")
+      description = "Only ACLs that apply to this topic.")
   private @Nullable String topic;
 
   @Mixin private Connection connection = new Connection();
@@ -66,7 +66,7 @@ final class ListCommand implements Callable<Integer> {
                 AclPermissionType.ANY));
     try (Admin admin = connection.admin()) {
       List<Acl> rules =
-          Failures.await(admin.describeAcls(filter).values(), "list the rules").stream()
+          Failures.await(admin.describeAcls(filter).values(), "list the ACLs").stream()
               .map(Acl::of)
               .sorted(
                   Comparator.comparing(Acl::principal)
@@ -96,7 +96,7 @@ final class ListCommand implements Callable<Integer> {
             .put("host", rule.host());
       }
       if (table.isEmpty() && !output.isJson()) {
-        output.remark("no rules");
+        output.remark("no ACLs");
       } else {
         output.either(table, report);
       }

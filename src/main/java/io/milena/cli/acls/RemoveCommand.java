@@ -16,22 +16,22 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Removes rules. */
+/** Removes ACLs. */
 @Command(
     name = "remove",
     mixinStandardHelpOptions = true,
     sortOptions = false,
-    description = "Remove rules, which are named by what they were made with.",
+    description = "Remove ACLs. Specify the same options that added them.",
     footerHeading = "%nExamples:%n",
     footer = {"  bin/milena acls remove --user ana --operation Read --topic orders"})
 final class RemoveCommand implements Callable<Integer> {
 
   @Mixin private RuleOptions rule = new RuleOptions();
 
-  @Option(names = "--prefix", description = "The rule is for names that begin so.")
+  @Option(names = "--prefix", description = "Remove a prefix ACL.")
   private boolean isPrefix;
 
-  @Option(names = "--deny", description = "The rule denies.")
+  @Option(names = "--deny", description = "Remove a deny ACL.")
   private boolean isDenied;
 
   @Mixin private Connection connection = new Connection();
@@ -47,11 +47,11 @@ final class RemoveCommand implements Callable<Integer> {
         try {
           var removed =
               Failures.await(
-                  admin.deleteAcls(List.of(filter)).all(), "remove the rule that " + name);
+                  admin.deleteAcls(List.of(filter)).all(), "remove the ACL that " + name);
           if (removed.isEmpty()) {
             throw new CliException(
                 ExitCode.NOT_FOUND,
-                "there is no rule that " + name + ": 'bin/milena acls list' shows what there is");
+                "there is no ACL that " + name + ": see 'bin/milena acls list'");
           }
           several.done(name, "removed");
         } catch (CliException refusal) {

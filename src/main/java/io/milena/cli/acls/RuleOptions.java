@@ -17,7 +17,7 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.TypeConversionException;
 
-/** The options that say who, what and on which resources. */
+/** The options that specify the principals, operations and resources of ACLs. */
 final class RuleOptions {
 
   private static final String ANY = "*";
@@ -26,7 +26,7 @@ final class RuleOptions {
       names = {"-u", "--user"},
       paramLabel = "NAME",
       required = true,
-      description = "Who; '*' is everybody. Repeatable.")
+      description = "A user, or '*' for all users. Repeatable.")
   private List<String> users = new ArrayList<>();
 
   @Option(
@@ -42,7 +42,7 @@ final class RuleOptions {
   @Option(
       names = {"-t", "--topic"},
       paramLabel = "TOPIC",
-      description = "A topic; '*' is every one. Repeatable.")
+      description = "A topic, or '*' for all topics. Repeatable.")
   private List<String> topics = new ArrayList<>();
 
   @Option(
@@ -78,7 +78,7 @@ final class RuleOptions {
       description = "Only from this IP address, or from this network (10.0.0.0/8).")
   private String host = ANY;
 
-  /** A rule for each principal, operation and resource. */
+  /** Returns one ACL for each combination of principal, operation and resource. */
   List<Acl> rules(boolean isPrefix, boolean isDenied) {
     List<Acl> rules = new ArrayList<>();
     add(rules, ResourceType.TOPIC, topics, isPrefix, isDenied);
@@ -96,13 +96,13 @@ final class RuleOptions {
     }
     if (rules.isEmpty()) {
       throw CliException.usage(
-          "on what? Give --topic, --group, --transactional-id, --delegation-token, --tokens-of or"
-              + " --cluster");
+          "no resource: specify --topic, --group, --transactional-id, --delegation-token,"
+              + " --tokens-of or --cluster");
     }
     return rules;
   }
 
-  /** Of a user, whose name may be written as Kafka's tools do: {@code User:ana}. */
+  /** Returns the principal for a user name, which may already have the form {@code User:ana}. */
   static String principal(String user) {
     String type = KafkaPrincipal.USER_TYPE + ":";
     return user.startsWith(type) ? user : type + user;
@@ -112,7 +112,7 @@ final class RuleOptions {
   void requireAddressOrNetwork() {
     if (!host.equals(ANY) && !IpNetwork.isValid(host)) {
       throw CliException.usage(
-          "--host %s is no IP address or network: specify one such as 10.0.0.7, ::1 or 10.0.0.0/8, or '*'; host names never match"
+          "--host %s is not an IP address or network: specify one such as 10.0.0.7, ::1 or 10.0.0.0/8, or '*'; host names never match"
               .formatted(host));
     }
   }
@@ -121,7 +121,7 @@ final class RuleOptions {
   void requireAddress() {
     if (!host.equals(ANY) && !IpAddresses.isValid(host)) {
       throw CliException.usage(
-          "--host %s is no IP address: specify the address of one client, such as 10.0.0.7 or ::1"
+          "--host %s is not an IP address: specify the address of one client, such as 10.0.0.7 or ::1"
               .formatted(host));
     }
   }
@@ -145,14 +145,14 @@ final class RuleOptions {
     }
   }
 
-  /** As Kafka's tools write operations, or as the protocol does, in any case. */
+  /** Parses an operation name as spelled by Kafka's tools or by the protocol, ignoring case. */
   static final class OperationConverter implements ITypeConverter<AclOperation> {
 
     @Override
     public AclOperation convert(String value) {
       return Explanation.operation(value)
           .orElseThrow(
-              () -> new TypeConversionException("'" + value + "' is no operation: see --help"));
+              () -> new TypeConversionException("'" + value + "' is not an operation: see --help"));
     }
   }
 }

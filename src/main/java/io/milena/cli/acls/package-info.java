@@ -1,4 +1,4 @@
-/** {@code milena acls}: who may do what. */
+/** {@code milena acls}: manages ACLs and explains authorization decisions. */
 @NullMarked
 package io.milena.cli.acls;
 

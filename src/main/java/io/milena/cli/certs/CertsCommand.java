@@ -18,15 +18,15 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** Shows what expires when. */
+/** Lists the certificates of local nodes and their expiry dates. */
 @Command(
     name = "certs",
     mixinStandardHelpOptions = true,
     sortOptions = false,
     description = {
       "Show the certificates of secured nodes on this machine, and when they expire.",
-      "Nodes renew what their cluster's authority has issued by themselves, after two thirds of its"
-          + " time. What clients must trust is DIR/security/"
+      "Nodes automatically renew certificates issued by the cluster's CA after two thirds of their"
+          + " lifetime. Clients must trust DIR/security/"
           + SecuredDefaults.TRUSTED
           + "."
     },

@@ -17,16 +17,16 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
 /**
- * Makes the authority of a cluster that began open: none of its nodes can know that it is the
- * first.
+ * Creates the CA for a cluster that was bootstrapped without security. This is a manual step
+ * because no node of such a cluster can tell that it is the first to be secured.
  */
 @Command(
     name = "init",
     mixinStandardHelpOptions = true,
     sortOptions = false,
     description = {
-      "Make the authority for a cluster of several nodes that began without --secure.",
-      "At one node only; the others get copies. A new cluster needs nothing of this."
+      "Create the CA for a multi-node cluster that was started without --secure.",
+      "Run this on one node and copy the files to the others. A new cluster does not need it."
     },
     footerHeading = "%nExamples:%n",
     footer = {"  bin/milena certs init --data /var/lib/milena"})
@@ -40,17 +40,17 @@ final class InitCommand implements Callable<Integer> {
     DataDirectory.checkOwnership(data);
     if (!Files.isDirectory(data.resolve("metadata"))) {
       throw new CliException(
-          ExitCode.NOT_FOUND, data + " is not of one node: name its directory with --data");
+          ExitCode.NOT_FOUND,
+          data + " is not the data directory of a single node: specify one with --data");
     }
     NodeCertificates certificates = new NodeCertificates(data);
     if (certificates.hasAuthority()) {
-      throw new CliException(
-          ExitCode.CONFLICT, data + " has an authority: 'bin/milena certs' shows it");
+      throw new CliException(ExitCode.CONFLICT, data + " already has a CA: see 'bin/milena certs'");
     }
     try {
       certificates.found(Uuid.randomUuid().toString(), Instant.now());
     } catch (IOException failure) {
-      throw Failures.failed("make the authority", failure);
+      throw Failures.failed("create the CA", failure);
     }
     output.remark(
         "copy %s into the data directory of each other node, then start all with --secure"

@@ -11,15 +11,15 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** Replaces certificates before their time. */
+/** Renews certificates ahead of schedule. */
 @Command(
     name = "renew",
     mixinStandardHelpOptions = true,
     sortOptions = false,
     description = {
       "Replace keys and certificates of secured nodes on this machine now.",
-      "Nodes do so by themselves in time. Those that run take them over within seconds, for new"
-          + " connections."
+      "Nodes also renew them automatically before they expire. Running nodes use the new"
+          + " certificates for new connections within seconds."
     },
     footerHeading = "%nExamples:%n",
     footer = {"  bin/milena certs renew --data /var/lib/milena"})

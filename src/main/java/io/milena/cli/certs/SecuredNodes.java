@@ -9,22 +9,22 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** Whose certificates a command is about. */
+/** The {@code --data} option, which selects the nodes that a {@code certs} command applies to. */
 final class SecuredNodes {
 
   @Option(
       names = "--data",
       paramLabel = "DIR",
       description =
-          "The data directory of a node, or of those that start --nodes has made. Default:"
-              + " MILENA_DATA, else 'data' here.")
+          "The data directory of a node, or one created by start --nodes. Default: MILENA_DATA, or"
+              + " 'data' in the Milena directory.")
   private @Nullable Path data;
 
   DataDirectory directory() {
     return new DataDirectory(data == null ? DataDirectory.defaultPath() : data);
   }
 
-  /** One for each node. */
+  /** Returns the certificates of each secured node. */
   List<NodeCertificates> certificates() {
     DataDirectory directory = directory();
     List<NodeCertificates> found =
@@ -35,7 +35,7 @@ final class SecuredNodes {
     if (found.isEmpty()) {
       throw new CliException(
           ExitCode.NOT_FOUND,
-          "%s is not of a node that was started with --secure: name its directory with --data"
+          "%s is not the data directory of a node started with --secure: specify one with --data"
               .formatted(directory.path()));
     }
     return found;

@@ -24,16 +24,16 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Takes over a certificate of one's own for what clients connect to. */
+/** Installs a user-supplied certificate for the client listener. */
 @Command(
     name = "use",
     mixinStandardHelpOptions = true,
     sortOptions = false,
     description = {
-      "Show clients a certificate of your own, and trust the authority that issued it.",
-      "Commands speak to every node: first have all machines trust the authority (--authority"
-          + " alone), then give each its certificate. You renew it, by this command. To go back,"
-          + " remove DIR/security/"
+      "Present your own certificate to clients, and trust the CA that issued it.",
+      "Commands connect to every node, so first trust the CA on all machines (--authority"
+          + " only), then install each node's certificate. Use this command to renew it, too. To"
+          + " revert, remove DIR/security/"
           + SecuredDefaults.LISTENER
           + " and run 'certs renew'."
     },
@@ -47,7 +47,7 @@ final class UseCommand implements Callable<Integer> {
   @Option(
       names = "--authority",
       paramLabel = "FILE",
-      description = "Certificates of authorities to trust, besides those that are trusted (PEM).")
+      description = "Additional CA certificates to trust (PEM).")
   private @Nullable Path authority;
 
   @Option(names = "--key", paramLabel = "FILE", description = "The private key (PEM, PKCS #8).")
@@ -56,7 +56,7 @@ final class UseCommand implements Callable<Integer> {
   @Option(
       names = "--certificate",
       paramLabel = "FILE",
-      description = "Its certificate, and those between it and the authority (PEM).")
+      description = "The certificate, followed by any intermediate certificates (PEM).")
   private @Nullable Path certificate;
 
   @Mixin private SecuredNodes nodes = new SecuredNodes();
@@ -65,11 +65,11 @@ final class UseCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     if ((key == null) != (certificate == null) || (key == null && authority == null)) {
-      throw CliException.usage("name --key and --certificate, or --authority, or all three");
+      throw CliException.usage("specify --key and --certificate, or --authority, or all three");
     }
     List<NodeCertificates> all = nodes.certificates();
     if (key != null && all.size() > 1) {
-      throw CliException.usage("each node has a certificate of its own: name one with --data");
+      throw CliException.usage("each node has its own certificate: select one node with --data");
     }
     try {
       for (NodeCertificates each : all) {
@@ -86,7 +86,10 @@ final class UseCommand implements Callable<Integer> {
           check(each, ownKey, chain);
 
           each.show(ownKey, chain);
-          output.remark("clients are shown " + certificate + ", within seconds where a node runs");
+          output.remark(
+              "installed "
+                  + certificate
+                  + "; a running node presents it to clients within seconds");
         }
       }
     } catch (IOException failure) {
@@ -99,26 +102,31 @@ final class UseCommand implements Callable<Integer> {
     try {
       List<X509Certificate> found = Pem.certificates(Files.readString(file));
       if (found.isEmpty()) {
-        throw CliException.usage(file + " has no certificate in it: it must be PEM");
+        throw CliException.usage(file + " contains no PEM certificate");
       }
       return found;
     } catch (GeneralSecurityException damaged) {
       throw new CliException(
-          ExitCode.USAGE, file + " is damaged: " + damaged.getMessage(), damaged);
+          ExitCode.USAGE, file + " is not a valid certificate: " + damaged.getMessage(), damaged);
     }
   }
 
-  /** Clients refuse a certificate that is not for the host they connect to. */
+  /**
+   * Checks that the certificate covers the node's advertised hosts, since clients would otherwise
+   * reject it.
+   */
   private static void checkNames(NodeCertificates node, Path file) throws IOException {
     List<String> missing = node.advertisedWithout(authorities(file).getFirst());
     if (!missing.isEmpty()) {
       throw CliException.usage(
-          "%s is not for %s, where clients are told to reach the node: have one issued with that among its subject alternative names, or start the node with advertised.listeners that it is for"
+          "%s is not valid for %s, which the node advertises to clients: add that to the certificate's subject alternative names, or change advertised.listeners to match the certificate"
               .formatted(file, String.join(", ", missing)));
     }
   }
 
-  /** As commands would refuse it, but while its owner is there to read why. */
+  /**
+   * Validates the key and chain now, so that the user sees the problem before later commands fail.
+   */
   private static void check(NodeCertificates node, String key, String chain) throws IOException {
     try {
       var _ =
@@ -139,7 +147,7 @@ final class UseCommand implements Callable<Integer> {
     } catch (ConfigException refused) {
       throw new CliException(
           ExitCode.USAGE,
-          "%s. --authority names one that is to be trusted".formatted(refused.getMessage()),
+          "%s. Use --authority to trust another CA".formatted(refused.getMessage()),
           refused);
     }
   }

@@ -29,26 +29,26 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** Shows the nodes of a cluster, its metadata quorum, and what keeps partitions back. */
+/** Shows the nodes of a cluster, its metadata quorum, and unhealthy partitions. */
 @Command(
     name = "cluster",
     mixinStandardHelpOptions = true,
     sortOptions = false,
     description = {
-      "Show nodes, the metadata quorum, leaders, and what keeps partitions from advancing.",
-      "METADATA is a node's part in the metadata group; LAG how many of its entries the node is"
-          + " behind. LOAD is the CPU that a node spends on clients of what it leads, estimated, in"
-          + " the mean of the last minute; 1.00 is a whole core. LEADS counts the partitions a node"
-          + " leads, PREFERRED those it should lead when all is well, REPLICAS those it holds, IN"
-          + " SYNC those of them that are in sync."
+      "Show nodes, the metadata quorum, leaders, and unhealthy partitions.",
+      "METADATA is the node's role in the metadata quorum, and LAG is its lag in metadata log"
+          + " entries. LOAD is the estimated CPU spent on clients of the partitions it leads,"
+          + " averaged over the last minute; 1.00 is one core. LEADS, PREFERRED, REPLICAS and IN"
+          + " SYNC count the partitions for which the node is the leader, the preferred leader, a"
+          + " replica, and an in-sync replica."
     },
     footerHeading = "%nExamples:%n",
     footer = {
       "  bin/milena cluster",
       "  bin/milena cluster --bootstrap broker.example:9092 --output json",
       "",
-      "Exit codes: 0 shown, 4 not reachable, or nobody leads its metadata: then what was known",
-      "last is shown."
+      "Exit codes: 0 success, 4 unreachable, or the metadata quorum has no leader (the",
+      "last known state is shown)."
     })
 public final class ClusterCommand implements Callable<Integer> {
 
@@ -59,7 +59,7 @@ public final class ClusterCommand implements Callable<Integer> {
   public Integer call() {
     try (Admin admin = connection.admin()) {
       ClusterView view = ClusterView.read(connection, admin);
-      // Of a node that does not answer, what stock Admin calls tell is shown all the same.
+      // If a node does not respond, the data from the standard Admin API is still shown.
       HindrancesClient.Told told =
           HindrancesClient.ask(
               connection.privateClient(), HindrancesClient.addresses(view.running()));
@@ -117,7 +117,7 @@ public final class ClusterCommand implements Callable<Integer> {
           node.id(),
           node.host() + ":" + node.port(),
           node.hasRack() ? node.rack() : "-",
-          view.isSilent(node) ? "no answer" : node.isFenced() ? NodeState.FENCED : NodeState.LIVE,
+          view.isSilent(node) ? "no response" : node.isFenced() ? NodeState.FENCED : NodeState.LIVE,
           role(view, node.id()),
           lag(view, node.id()).map(String::valueOf).orElse("-"),
           load.map(LoadInfo::byNode)
@@ -141,7 +141,7 @@ public final class ClusterCommand implements Callable<Integer> {
         .forEach(each -> output.line("long transaction: " + each.reason()));
     if (transactions.size() > LongTransaction.SHOWN_MAX) {
       output.line(
-          "%d more transactions have been open for long: 'bin/milena transactions list' shows all"
+          "%d more long-running transactions: 'bin/milena transactions list' shows all"
               .formatted(transactions.size() - LongTransaction.SHOWN_MAX));
     }
     load.map(LoadInfo::placed)
@@ -185,7 +185,7 @@ public final class ClusterCommand implements Callable<Integer> {
     return states.stream().anyMatch(state -> state.replicaId() == node);
   }
 
-  /** Entries of the metadata log that the node does not have yet, if its leader knows. */
+  /** Returns the node's lag in metadata log entries, if the quorum leader knows it. */
   private static Optional<Long> lag(ClusterView view, int node) {
     return view.quorum()
         .flatMap(quorum ->
@@ -208,7 +208,7 @@ public final class ClusterCommand implements Callable<Integer> {
         .findFirst();
   }
 
-  /** How many partitions a node has to do with. */
+  /** The number of partitions for which a node has each role. */
   private record NodeCounts(long leads, long preferred, long replicas, long inSync) {
 
     static NodeCounts of(ClusterView view, int node) {

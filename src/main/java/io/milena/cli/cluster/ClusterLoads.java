@@ -12,14 +12,20 @@ import java.util.Locale;
 import java.util.Optional;
 import org.apache.kafka.common.Node;
 
-/** How the load lies on the nodes, which stock Admin calls do not tell: any node of ours does. */
+/**
+ * Retrieves the load of each node. The Admin API does not expose it, but any Milena node reports
+ * it.
+ */
 final class ClusterLoads {
 
   private static final int TIMEOUT_MS = 2_000;
 
   private ClusterLoads() {}
 
-  /** What the first node says that answers; empty where none does, being of another kind say. */
+  /**
+   * Returns the load from the first node that responds, or empty if none does, as in a Kafka
+   * cluster.
+   */
   static Optional<LoadInfo> ask(PrivateClient client, List<Node> nodes) {
     for (Node node : nodes) {
       try {
@@ -32,20 +38,22 @@ final class ClusterLoads {
                     ByteBuffer.allocate(0),
                     TIMEOUT_MS)));
       } catch (IOException other) {
-        // The load is worth a column, not a failure.
+        // The load column is optional, so try the next node.
       }
     }
     return Optional.empty();
   }
 
-  /** The load of a node or a set for people: 1.00 is a whole core. */
+  /** Formats the load of a node or a replica set, where 1.00 is one core. */
   static String cores(long load) {
     return String.format(Locale.ROOT, "%.2f", load / 1e6);
   }
 
-  /** Why a set is led by another node than its preferred one. */
+  /**
+   * Describes a replica set whose leadership the load balancer has moved off its preferred leader.
+   */
   static String reason(LoadInfo.PlacedSet set) {
-    return "balanced by load: set %d (%d partitions, load %s) shall be led by node %d instead of node %d%s"
+    return "balanced by load: replica set %d (%d partitions, load %s) should be led by node %d instead of node %d%s"
         .formatted(
             set.id(),
             set.partitions(),
@@ -53,7 +61,9 @@ final class ClusterLoads {
             set.placedLeader(),
             set.preferredLeader(),
             set.leader() == set.placedLeader()
-                ? ", and is"
-                : set.leader() < 0 ? ", and nobody leads it" : ", node " + set.leader() + " leads");
+                ? " (done)"
+                : set.leader() < 0
+                    ? " (currently no leader)"
+                    : " (current leader: node " + set.leader() + ")");
   }
 }

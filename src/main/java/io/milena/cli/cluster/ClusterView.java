@@ -37,14 +37,14 @@ import org.apache.kafka.common.errors.UnsupportedVersionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What stock Admin calls say of a cluster at one moment.
+ * A snapshot of a cluster, obtained through the standard Admin API.
  *
- * @param controller node id of the metadata leader as clients see it, -1 for none
- * @param nodes by id, fenced ones too where the server tells
- * @param quorum the metadata group; empty where the server does not tell, or nobody leads it
- * @param leaderless why nobody leads the metadata group, if so
- * @param topics how many, internal ones too
- * @param partitions every partition, by topic and number
+ * @param controller the node ID of the controller as reported to clients, or -1 if there is none
+ * @param nodes the nodes sorted by ID, including fenced nodes if the server reports them
+ * @param quorum the metadata quorum; empty if the server cannot describe it or it has no leader
+ * @param leaderless the diagnosis, if the metadata quorum has no leader
+ * @param topics the number of topics, including internal topics
+ * @param partitions all partitions, sorted by topic and partition number
  */
 public record ClusterView(
     String clusterId,
@@ -57,18 +57,18 @@ public record ClusterView(
 
   private static final int NO_CONTROLLER = -1;
 
-  /** How long the metadata group may take to elect a leader and describe itself. */
+  /** How long to wait for the metadata quorum to elect a leader and respond. */
   private static final int QUORUM_TIMEOUT_MS = 3_000;
 
   /**
-   * Asks the cluster.
+   * Queries the cluster.
    *
-   * @throws CliException when it does not answer
+   * @throws CliException if a request fails or times out
    */
   public static ClusterView read(Connection connection, Admin admin) {
     DescribeClusterResult cluster = describe(admin);
-    String id = Failures.await(cluster.clusterId(), "ask for the cluster's id");
-    @Nullable Node controller = Failures.await(cluster.controller(), "ask for the controller");
+    String id = Failures.await(cluster.clusterId(), "get the cluster ID");
+    @Nullable Node controller = Failures.await(cluster.controller(), "get the controller");
     Collection<Node> nodes = Failures.await(cluster.nodes(), "list the nodes");
     Set<String> names =
         Failures.await(
@@ -81,7 +81,7 @@ public record ClusterView(
           try {
             topics.put(name, Failures.await(description, "describe topic '" + name + "'"));
           } catch (CliException e) {
-            if (!Failures.isNotFound(e)) { // deleted meanwhile
+            if (!Failures.isNotFound(e)) { // not found means that it was just deleted
               throw e;
             }
           }
@@ -99,7 +99,7 @@ public record ClusterView(
         throw e;
       }
       leaderless = LeaderlessMetadata.find(connection, sorted);
-      if (leaderless.isEmpty()) { // it was slow, or has just elected one
+      if (leaderless.isEmpty()) { // the quorum was slow, or has just elected a leader
         quorum = quorum(admin, connection.timeout().toMillis());
       }
     }
@@ -146,7 +146,7 @@ public record ClusterView(
         .toList();
   }
 
-  /** With fenced nodes, unless the server is too old to tell. */
+  /** Describes the cluster, including fenced nodes if the server supports that. */
   static DescribeClusterResult describe(Admin admin) {
     DescribeClusterResult withFenced =
         admin.describeCluster(new DescribeClusterOptions().includeFencedBrokers(true));
@@ -178,7 +178,7 @@ public record ClusterView(
     }
   }
 
-  /** How many partitions have no leader. */
+  /** Returns the number of partitions without a leader. */
   public long withoutLeader() {
     return partitions.stream().filter(partition -> !partition.hasLeader()).count();
   }
@@ -188,12 +188,15 @@ public record ClusterView(
     return partitions.stream().filter(PartitionState::isUnderReplicated).count();
   }
 
-  /** Nodes that run, as far as known. */
+  /** Returns the nodes that are neither fenced nor known to be unresponsive. */
   List<Node> running() {
     return nodes.stream().filter(node -> !node.isFenced() && !isSilent(node)).toList();
   }
 
-  /** Whether a node was found not to answer; looked for only while nobody leads the metadata. */
+  /**
+   * Returns whether a node is unresponsive. Nodes are probed only if the metadata quorum has no
+   * leader.
+   */
   boolean isSilent(Node node) {
     return leaderless.map(LeaderlessMetadata::silent).orElse(Set.of()).contains(node.id());
   }
@@ -211,7 +214,7 @@ public record ClusterView(
                 Node::id, node -> node.isFenced() ? NodeState.FENCED : NodeState.LIVE));
   }
 
-  /** {@code min.insync.replicas} of the topics that have a partition which is kept back. */
+  /** Returns {@code min.insync.replicas} for each topic that has a missing or stalled replica. */
   Map<String, Integer> minInSync(Admin admin, List<Hindrance> hindrances) {
     List<ConfigResource> asked =
         Stream.concat(

@@ -9,15 +9,15 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.LogDirDescription;
 import org.apache.kafka.common.KafkaFuture;
 
-/** Log directories that their nodes cannot use (KIP-112). */
+/** Finds offline log directories (KIP-112). */
 final class DeadDirectories {
 
   private DeadDirectories() {}
 
   /**
-   * Asks nodes that run; one that does not answer has none to name.
+   * Queries the given running nodes. A node that does not respond is skipped.
    *
-   * @return paths by node, of the nodes that have any
+   * @return the offline directories by node ID, for nodes that have any
    */
   static Map<Integer, List<String>> of(Admin admin, List<Integer> nodes) {
     Map<Integer, List<String>> dead = new TreeMap<>();
@@ -35,7 +35,7 @@ final class DeadDirectories {
 
   private static List<String> dead(int node, KafkaFuture<Map<String, LogDirDescription>> answer) {
     try {
-      return Failures.await(answer, "ask node " + node + " for its log directories")
+      return Failures.await(answer, "describe the log directories of node " + node)
           .entrySet()
           .stream()
           .filter(directory -> directory.getValue().error() != null)

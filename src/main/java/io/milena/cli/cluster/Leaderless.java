@@ -15,15 +15,16 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.PartitionInfo;
 
 /**
- * Partitions of a topic that nobody leads, and why. The clients wait for a leader without a word
- * until a timeout, and then do not say that it was missing.
+ * The partitions of a topic that have no leader, and the reason. Kafka clients silently wait for a
+ * leader until they time out, and their error does not mention the missing leader.
  *
- * @param partitions their numbers, ascending; empty when all asked for are led
- * @param reason in plain words, of the first of them
+ * @param partitions the partition numbers in ascending order; empty if all requested partitions
+ *     have a leader
+ * @param reason why the first of these partitions has no leader
  */
 public record Leaderless(String topic, List<Integer> partitions, String reason) {
 
-  /** How long an election may take: a crash is found, and another leads, in less than this. */
+  /** How long to wait for an election. Crash detection and failover take less time than this. */
   private static final Duration PATIENCE = Duration.ofSeconds(3);
 
   private static final Duration ASK_INTERVAL = Duration.ofMillis(250);
@@ -32,16 +33,16 @@ public record Leaderless(String topic, List<Integer> partitions, String reason) 
     partitions = List.copyOf(partitions);
   }
 
-  /** Whether a client has learnt of partitions without a leader. */
+  /** Returns whether any partition in the client's metadata has no leader. */
   public static boolean isAny(Collection<PartitionInfo> known) {
     return known.stream().anyMatch(info -> info.leader() == null || info.leader().isEmpty());
   }
 
   /**
-   * Waits for leaders, as long as an election may take.
+   * Waits up to the duration of an election for the partitions to have leaders.
    *
-   * @param only the partitions that matter; empty for all
-   * @throws CliException when the cluster does not answer, or has no such topic
+   * @param only the partitions to check; empty for all
+   * @throws CliException if the cluster does not respond or the topic does not exist
    */
   public static Leaderless await(Connection connection, String topic, Collection<Integer> only) {
     long deadline = System.nanoTime() + PATIENCE.toNanos();
@@ -82,7 +83,7 @@ public record Leaderless(String topic, List<Integer> partitions, String reason) 
         Failures.await(ClusterView.describe(admin).nodes(), "list the nodes"));
   }
 
-  /** What is wrong, in a sentence, and where to look. */
+  /** Returns a message that describes the problem and names the commands for investigating it. */
   public String message() {
     return "%s %s of topic '%s' %s no leader: %s. 'bin/milena cluster' and 'bin/milena topics describe %s' show more"
         .formatted(
@@ -95,10 +96,10 @@ public record Leaderless(String topic, List<Integer> partitions, String reason) 
   }
 
   /**
-   * Makes it a failure, unless all are led.
+   * Throws a {@link CliException} if any partition has no leader.
    *
-   * @param what cannot be done for that, as it follows "cannot"
-   * @param hasOthers whether the others could be named with {@code --partition} instead
+   * @param what the operation, phrased to follow "cannot"
+   * @param hasOthers whether to suggest selecting the other partitions with {@code --partition}
    */
   public void refuse(String what, boolean hasOthers) {
     if (!partitions.isEmpty()) {
@@ -108,7 +109,7 @@ public record Leaderless(String topic, List<Integer> partitions, String reason) 
               + what
               + ": "
               + message()
-              + (hasOthers ? "; --partition can name the others" : ""));
+              + (hasOthers ? "; use --partition to select the other partitions" : ""));
     }
   }
 }

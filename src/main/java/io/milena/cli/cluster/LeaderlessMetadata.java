@@ -15,24 +15,24 @@ import org.apache.kafka.common.Node;
 import org.apache.kafka.common.errors.LeaderNotAvailableException;
 
 /**
- * A metadata group that nobody leads, as a majority of its voters is missing. What the nodes that
- * are left say of the cluster is then what they knew last.
+ * The diagnosis of a metadata quorum that has no leader because a majority of its voters is
+ * unavailable. The remaining nodes can report only the last known state of the cluster.
  *
- * @param reason as the server gives it: who must be running
- * @param silent ids of nodes that do not answer, ascending
+ * @param reason the server's error message, which names the nodes that must be running
+ * @param silent the IDs of the unresponsive nodes, in ascending order
  */
 public record LeaderlessMetadata(String reason, Set<Integer> silent) {
 
-  /** How long it is asked for the reason; some of the nodes that are asked may be gone. */
+  /** How long to retry the request for the reason, since it may be sent to a node that is down. */
   private static final Duration PATIENCE = Duration.ofSeconds(3);
 
   private static final Duration ASK_INTERVAL = Duration.ofMillis(100);
   private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(2);
 
   /**
-   * Finds out who is missing, when the group has not described itself in time.
+   * Finds the unresponsive nodes after a DescribeQuorum request has timed out.
    *
-   * @return empty when it has a leader after all
+   * @return the diagnosis, or empty if the quorum has a leader
    */
   static Optional<LeaderlessMetadata> find(Connection connection, List<Node> nodes) {
     return reason(connection)
@@ -40,7 +40,8 @@ public record LeaderlessMetadata(String reason, Set<Integer> silent) {
   }
 
   /**
-   * An ordinary client tries again until its timeout, and then does not say what the answer was.
+   * Returns the server's error message. Retries are disabled, because a client that retries until
+   * its timeout discards the message.
    */
   private static Optional<String> reason(Connection connection) {
     long deadline = System.nanoTime() + PATIENCE.toNanos();
@@ -81,12 +82,12 @@ public record LeaderlessMetadata(String reason, Set<Integer> silent) {
     return silent;
   }
 
-  /** What is wrong, what that means, and what to do. */
+  /** Returns output lines that describe the problem, the remedy and the impact. */
   public List<String> lines() {
     String missing =
         silent.isEmpty()
-            ? "All nodes answer: it should have one soon."
-            : "No answer from "
+            ? "All nodes are responding, so a leader should be elected soon."
+            : "No response from "
                 + (silent.size() == 1 ? "node " : "nodes ")
                 + String.join(", ", silent.stream().map(String::valueOf).toList())
                 + ": start "
@@ -95,7 +96,7 @@ public record LeaderlessMetadata(String reason, Set<Integer> silent) {
     return List.of(
         reason + ".",
         missing,
-        "Until then nothing can be changed, partitions with several replicas are neither read nor"
-            + " written, and what is shown here is what was known last.");
+        "Until then, metadata cannot be changed, replicated partitions cannot be read or written,"
+            + " and this output shows the last known state.");
   }
 }

@@ -15,12 +15,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Waits for a cluster. */
+/** Waits until a cluster is available. */
 @Command(
     name = "ready",
     mixinStandardHelpOptions = true,
     sortOptions = false,
-    description = "Wait until a cluster answers, and show its nodes. For scripts.",
+    description = "Wait until a cluster is available, and show its nodes. Intended for scripts.",
     footerHeading = "%nExamples:%n",
     footer = {
       "  bin/milena ready && ./create-topics.sh",
@@ -34,7 +34,7 @@ public final class ReadyCommand implements Callable<Integer> {
       names = "--nodes",
       paramLabel = "N",
       defaultValue = "1",
-      description = "How many nodes must serve. Default: ${DEFAULT-VALUE}.")
+      description = "Minimum number of available nodes. Default: ${DEFAULT-VALUE}.")
   private int nodesMin = 1;
 
   @Mixin private Connection connection = new Connection();
@@ -46,7 +46,7 @@ public final class ReadyCommand implements Callable<Integer> {
     while (true) {
       CliException obstacle;
       try (Admin admin = connection.admin()) {
-        var nodes = Failures.await(admin.describeCluster().nodes(), "ask for the nodes");
+        var nodes = Failures.await(admin.describeCluster().nodes(), "list the nodes");
         if (nodes.size() >= nodesMin) {
           show(nodes);
           return ExitCode.OK;
@@ -54,7 +54,8 @@ public final class ReadyCommand implements Callable<Integer> {
         obstacle =
             new CliException(
                 ExitCode.UNREACHABLE,
-                "%d of %d nodes serve: --timeout waits longer".formatted(nodes.size(), nodesMin));
+                "%d of %d nodes are available: use --timeout to wait longer"
+                    .formatted(nodes.size(), nodesMin));
       } catch (CliException failure) {
         obstacle = failure;
       }

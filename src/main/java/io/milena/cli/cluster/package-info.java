@@ -1,4 +1,7 @@
-/** The cluster command: nodes, the metadata quorum, leaders, and what keeps partitions back. */
+/**
+ * The {@code cluster} command, which shows nodes, the metadata quorum, leaders, and unhealthy
+ * partitions.
+ */
 @NullMarked
 package io.milena.cli.cluster;
 

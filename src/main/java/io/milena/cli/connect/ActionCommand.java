@@ -13,7 +13,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** Has a worker do one thing with a pipeline. */
+/** The base class of commands that request a single action on a pipeline from a worker. */
 @Command(
     mixinStandardHelpOptions = true,
     sortOptions = false,
@@ -21,7 +21,7 @@ import picocli.CommandLine.Parameters;
     footer = "  bin/milena connect ${COMMAND-NAME} shop")
 abstract class ActionCommand implements Callable<Integer> {
 
-  @Parameters(paramLabel = "PIPELINE", description = "Its name.")
+  @Parameters(paramLabel = "PIPELINE", description = "The pipeline name.")
   private String name = "";
 
   @Mixin private Workers workers = new Workers();
@@ -48,35 +48,35 @@ abstract class ActionCommand implements Callable<Integer> {
 
   @Command(
       name = "restart",
-      description = "Start a pipeline's connector and tasks anew, where they were.")
+      description = "Restart a pipeline's connector and tasks from their current offsets.")
   static final class Restart extends ActionCommand {
     Restart() {
       super(Action.RESTART, "restarted");
     }
   }
 
-  @Command(name = "pause", description = "Have a pipeline move no records until it is resumed.")
+  @Command(name = "pause", description = "Pause a pipeline until it is resumed.")
   static final class Pause extends ActionCommand {
     Pause() {
       super(Action.PAUSE, "paused");
     }
   }
 
-  @Command(name = "resume", description = "Let a paused pipeline go on.")
+  @Command(name = "resume", description = "Resume a paused pipeline.")
   static final class Resume extends ActionCommand {
     Resume() {
       super(Action.RESUME, "resumed");
     }
   }
 
-  @Command(name = "reset", description = "Forget a pipeline's offsets: it copies everything again.")
+  @Command(name = "reset", description = "Reset a pipeline's offsets, so it copies all data again.")
   static final class Reset extends ActionCommand {
     Reset() {
       super(Action.RESET, "reset");
     }
   }
 
-  @Command(name = "remove", description = "Remove a pipeline. Its offsets and topics stay.")
+  @Command(name = "remove", description = "Remove a pipeline. Its offsets and topics are retained.")
   static final class Remove extends ActionCommand {
     Remove() {
       super(Action.REMOVE, "removed");

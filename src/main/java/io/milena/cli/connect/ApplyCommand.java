@@ -24,21 +24,21 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Applies pipelines, or tries them. */
+/** Applies pipeline files, or validates them in a dry run. */
 @Command(
     name = "apply",
     mixinStandardHelpOptions = true,
     sortOptions = false,
     description = {
-      "Make pipelines what their files say, or try them first.",
-      "With a directory, those that came from there and have no file any more are removed."
+      "Create or update pipelines from their files, or test them with --dry-run.",
+      "For a directory, also removes pipelines that were applied from it but no longer have a file."
     },
     footerHeading = "%nExamples:%n",
     footer = {
       "  bin/milena connect apply pipelines --dry-run",
       "  bin/milena connect apply pipelines/shop.properties",
       "",
-      "Exit code 2: a file has faults. That one is not applied, the others are."
+      "Exit code 2: a file is invalid. That file is skipped, and the others are applied."
     })
 final class ApplyCommand implements Callable<Integer> {
 
@@ -52,8 +52,8 @@ final class ApplyCommand implements Callable<Integer> {
   @Option(
       names = "--dry-run",
       description =
-          "Change nothing: check settings, values, topics and rights, log in to the other system,"
-              + " and show three real records after each transform.")
+          "Change nothing. Check settings, values, topics and permissions, connect to the external"
+              + " system, and show three real records after each transform.")
   private boolean isDryRun;
 
   @Mixin private Workers workers = new Workers();
@@ -68,7 +68,7 @@ final class ApplyCommand implements Callable<Integer> {
                 Files.isDirectory(path) ? PipelineFile.nameOf(path) : "",
                 PipelineFile.read(path)));
     if (verdicts.isEmpty()) {
-      output.remark(path + " has no NAME.properties and no NAME.json");
+      output.remark(path + " contains no NAME.properties or NAME.json files");
     }
     if (output.isJson()) {
       output.json(Messages.tree(verdicts));

@@ -9,11 +9,11 @@ import io.milena.cli.connect.local.StartCommand;
 import io.milena.cli.connect.local.StopCommand;
 import picocli.CommandLine.Command;
 
-/** The family of commands about Kafka Connect. */
+/** The parent of the {@code connect} subcommands. */
 @Command(
     name = "connect",
     mixinStandardHelpOptions = true,
-    description = "Data in and out without code: pipelines of Kafka Connect.",
+    description = "Import and export data with Kafka Connect pipelines.",
     synopsisSubcommandLabel = "COMMAND",
     subcommands = {
       ListCommand.class,

@@ -27,7 +27,10 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 
-/** The dead letters that a pipeline has now. They are read anew for each question, not kept. */
+/**
+ * The dead letters that a pipeline has when this object is created. Each operation rereads them
+ * from the topic instead of holding them in memory.
+ */
 final class DeadLetters implements AutoCloseable {
 
   private final Connection connection;
@@ -38,7 +41,7 @@ final class DeadLetters implements AutoCloseable {
 
   private record Key(TopicPartition partition, ByteBuffer bytes) {}
 
-  /** A record in its place, by a digest of key and value. */
+  /** Identifies a source record by its partition, its offset, and a digest of its key and value. */
   private record Original(TopicPartition partition, long offset, ByteBuffer digest) {
     static Original of(Letter letter) {
       return of(letter.origin(), letter.offset(), letter.record());
@@ -77,8 +80,10 @@ final class DeadLetters implements AutoCloseable {
   }
 
   /**
-   * Tells of the chosen ones whether their topic has a later record of the same key, or not their
-   * own: then a later one may be gone, too, or the letter is forged.
+   * Returns a predicate that tests whether a chosen dead letter is outdated. That is the case if
+   * its source topic has a later record with the same key, or no longer contains the original
+   * record. In the latter case a later record may have been deleted too, or the dead letter may be
+   * forged.
    */
   Predicate<Letter> outdated(Predicate<Letter> chosen) {
     Map<Key, Long> latest = new HashMap<>();
@@ -123,14 +128,15 @@ final class DeadLetters implements AutoCloseable {
   }
 
   /**
-   * Takes letters out, and sends some of those back. A log can lose only its beginning: so the
-   * others are appended again first. Cut short, this leaves letters twice, and loses none.
+   * Removes the chosen dead letters and resends those that also match {@code toSend}. Records can
+   * only be deleted from the start of a log, so the remaining dead letters are appended again
+   * first. An interruption can duplicate dead letters but never loses any.
    */
   void takeOut(Predicate<Letter> chosen, Predicate<Letter> toSend) {
     AtomicReference<Exception> failure = new AtomicReference<>();
     org.apache.kafka.clients.producer.Callback noted =
         (_, thrown) -> failure.compareAndSet(null, thrown);
-    deleteBefore(starts); // Nothing, but it shows whether one may.
+    deleteBefore(starts); // Deletes nothing, but checks the permission.
     requireUntouched();
     try (KafkaProducer<byte[], byte[]> producer = connection.producer(Map.of())) {
       read(
@@ -161,18 +167,21 @@ final class DeadLetters implements AutoCloseable {
     }
     Exception failed = failure.get();
     if (failed != null) {
-      throw Failures.failed("send the dead letters, which are all still there", failed);
+      throw Failures.failed("send the dead letters (none were deleted)", failed);
     }
     requireUntouched();
     deleteBefore(ends);
   }
 
-  /** Reading from a start that is gone may pass over letters, which must not be deleted then. */
+  /**
+   * Fails if the log start offsets have moved. A read from a deleted offset may skip dead letters,
+   * and those must not be deleted.
+   */
   private void requireUntouched() {
     if (!consumer.beginningOffsets(starts.keySet()).equals(starts)) {
       throw new CliException(
           ExitCode.CONFLICT,
-          "dead letters were taken out meanwhile, so this command deletes none: 'bin/milena connect errors %s' shows what is left"
+          "dead letters were removed concurrently, so this command deletes none: 'bin/milena connect errors %s' shows the remaining ones"
               .formatted(pipeline));
     }
   }

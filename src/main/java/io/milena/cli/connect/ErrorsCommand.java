@@ -28,12 +28,12 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Shows a sink's dead letters by cause, and sends them back or drops them. */
+/** Shows a sink's dead letters by cause, and retries or drops them. */
 @Command(
     name = "errors",
     mixinStandardHelpOptions = true,
     sortOptions = false,
-    description = "Show a sink's dead letters by cause, and send them through again.",
+    description = "Show a sink's dead letters by cause, and retry or drop them.",
     footerHeading = "%nExamples:%n",
     footer = {
       "  bin/milena connect errors search",
@@ -51,27 +51,26 @@ final class ErrorsCommand implements Callable<Integer> {
 
   private record Cause(long count, Letter first) {}
 
-  @Parameters(paramLabel = "PIPELINE", description = "Its name.")
+  @Parameters(paramLabel = "PIPELINE", description = "The pipeline name.")
   private String name = "";
 
   @Option(
       names = "--cause",
       paramLabel = "TEXT",
-      description = "Only those whose cause has this text in it.")
+      description = "Select only dead letters whose cause contains this text.")
   private String text = "";
 
   @Option(
       names = "--retry",
-      description =
-          "Move them back to the end of their topics, where every reader sees them again.")
+      description = "Append them to their source topics again, where all consumers will see them.")
   private boolean isRetry;
 
   @Option(
       names = "--outdated",
       paramLabel = "send|drop",
       description =
-          "With --retry: what becomes of those whose key has a later record, which they would"
-              + " undo.")
+          "With --retry, what to do with dead letters that would overwrite a later record with the"
+              + " same key.")
   private @Nullable Outdated outdated;
 
   @Option(names = "--drop", description = "Delete them.")
@@ -83,13 +82,13 @@ final class ErrorsCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     if (isRetry && isDrop) {
-      throw CliException.usage("say --retry or --drop, not both");
+      throw CliException.usage("specify --retry or --drop, not both");
     }
     PipelineStatus pipeline = Workers.pipeline(workers.overview(), name);
     if (pipeline.deadLetterTopic().isEmpty()) {
       throw new CliException(
           ExitCode.NOT_FOUND,
-          "%s keeps no dead letters: only sinks with errors.tolerance = all do. 'bin/milena connect status %s' tells of other trouble"
+          "%s has no dead letter topic: only sinks with errors.tolerance = all have one. 'bin/milena connect status %s' shows other errors"
               .formatted(name, name));
     }
     try (DeadLetters letters = new DeadLetters(workers, pipeline)) {
@@ -122,7 +121,7 @@ final class ErrorsCommand implements Callable<Integer> {
       });
       throw new CliException(
           ExitCode.CONFLICT,
-          "for %d of %d there is a later record of the same key, which they would undo, or they are not in %s as they were: say '--outdated drop' for rows of a table, '--outdated send' for events"
+          "%d of %d dead letters would overwrite a later record with the same key, or their original records are no longer in %s: use '--outdated drop' for table rows, or '--outdated send' for events"
               .formatted(dropped, sent + dropped, topics));
     }
     if (sent + dropped > 0) {
@@ -149,8 +148,7 @@ final class ErrorsCommand implements Callable<Integer> {
       }
     });
     if (others.get() > 0) {
-      output.remark(
-          "%d more have other causes than these: --cause chooses".formatted(others.get()));
+      output.remark("%d more have other causes: filter with --cause".formatted(others.get()));
     }
     return causes.values().stream()
         .sorted(Comparator.comparingLong(Cause::count).reversed())
@@ -191,9 +189,7 @@ final class ErrorsCommand implements Callable<Integer> {
       output.line("    value  " + shown(record.value()));
     }
     output.remark(
-        causes.isEmpty()
-            ? "no dead letters"
-            : "--retry sends them through again, --drop deletes them");
+        causes.isEmpty() ? "no dead letters" : "--retry resends them, --drop deletes them");
   }
 
   /** Returns the letter's record with Avro, Protobuf and JSON Schema payloads as JSON. */
@@ -203,7 +199,7 @@ final class ErrorsCommand implements Callable<Integer> {
         .apply(letter.record());
   }
 
-  /** Without the schema that JsonConverter puts before the data. */
+  /** Returns the data as text, without JsonConverter's schema envelope. */
   private static String shown(byte @Nullable [] bytes) {
     return bytes == null
         ? "null"

@@ -16,10 +16,10 @@ import org.apache.kafka.common.header.Header;
 /**
  * A dead letter of a pipeline.
  *
- * @param record as it is in the topic of dead letters
- * @param origin where it was read when it failed
- * @param offset at which
- * @param headers those that it had then
+ * @param record the record in the dead letter topic
+ * @param origin the partition from which the failed record was read
+ * @param offset the offset of the failed record in that partition
+ * @param headers the failed record's original headers
  */
 record Letter(
     ConsumerRecord<byte[], byte[]> record,
@@ -28,7 +28,10 @@ record Letter(
     String cause,
     List<Header> headers) {
 
-  /** Empty for a record of another pipeline, or without Connect's headers. */
+  /**
+   * Parses a dead letter. Returns empty if the record belongs to another pipeline or lacks
+   * Connect's error headers.
+   */
   static Optional<Letter> of(ConsumerRecord<byte[], byte[]> record, String pipeline) {
     String offset = header(record, "offset");
     if (!header(record, "connector.name").equals(pipeline) || !offset.matches("\\d{1,18}")) {
@@ -50,12 +53,15 @@ record Letter(
     return header == null || header.value() == null ? "" : new String(header.value(), UTF_8);
   }
 
-  /** Its cause without the ids and values in which letters of one cause differ. */
+  /**
+   * Returns the cause with numbers and quoted values masked, so that similar failures group
+   * together.
+   */
   String kind() {
     return cause.replaceAll("(?<!\\w)'[^']*'", "'*'").replaceAll("\\b\\d+\\b", "N");
   }
 
-  /** As it was before it failed. */
+  /** Returns the original record, addressed to its source partition. */
   ProducerRecord<byte[], byte[]> again() {
     return new ProducerRecord<>(
         origin.topic(), origin.partition(), record.key(), record.value(), headers);

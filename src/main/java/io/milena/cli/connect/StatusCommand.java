@@ -16,13 +16,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** Shows how pipelines are. */
+/** Shows the status of pipelines. */
 @Command(
     name = "status",
     mixinStandardHelpOptions = true,
     sortOptions = false,
-    description =
-        "Show how pipelines are: state, rate, dead letters, and the last cause of trouble.",
+    description = "Show the status of pipelines: state, rate, dead letters, and the last error.",
     footerHeading = "%nExamples:%n",
     footer = {
       "  bin/milena connect status",

@@ -26,7 +26,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import picocli.CommandLine.Mixin;
 
-/** The options that name a group of workers, and the talk with them. */
+/** The options that select a worker group, and a client for its workers. */
 final class Workers {
 
   @Mixin private GroupOption option = new GroupOption();
@@ -36,7 +36,10 @@ final class Workers {
     return connection;
   }
 
-  /** A consumer that leaves no long fetch behind, for which its next request would wait. */
+  /**
+   * Creates a consumer with a short fetch wait, so that a pending fetch does not delay its next
+   * request.
+   */
   KafkaConsumer<byte[], byte[]> consumer() {
     return connection.consumer(
         Map.of(
@@ -46,7 +49,7 @@ final class Workers {
             "read_committed"));
   }
 
-  /** Of at least one worker. */
+  /** Returns the group's status, or fails if no worker is running. */
   Overview overview() {
     try (KafkaConsumer<byte[], byte[]> consumer = consumer()) {
       Overview overview = Overview.read(consumer, option.group());
@@ -64,11 +67,10 @@ final class Workers {
         .orElseThrow(() ->
             new CliException(
                 ExitCode.NOT_FOUND,
-                "there is no pipeline '%s': 'bin/milena connect status' shows which there are"
-                    .formatted(name)));
+                "there is no pipeline '%s': see 'bin/milena connect status'".formatted(name)));
   }
 
-  /** Has a worker do something, and waits for that. */
+  /** Sends a request to a worker and waits for the response. */
   List<Verdict> ask(WorkerRequest request) throws ExecutionException, InterruptedException {
     String worker = overview().workerToAsk().orElseThrow();
     TopicPartition partition = option.group().requests();
@@ -113,7 +115,7 @@ final class Workers {
     }
     throw new CliException(
         ExitCode.UNREACHABLE,
-        "worker %s has not answered: 'bin/milena connect status' shows whether it was done"
+        "worker %s did not respond: check with 'bin/milena connect status' whether the request was applied"
             .formatted(worker));
   }
 }

@@ -1,6 +1,6 @@
 /**
- * {@code milena connect}. The commands about pipelines talk to the cluster alone, by {@link
- * io.milena.pipeline.message}; those about this machine's worker are in {@code local}.
+ * {@code milena connect}. The pipeline commands communicate only through the cluster, using {@link
+ * io.milena.pipeline.message}. The commands for the local worker are in {@code local}.
  */
 @NullMarked
 package io.milena.cli.connect;

@@ -14,20 +14,20 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Deletes groups with what they have committed. */
+/** Deletes groups and their committed offsets. */
 @Command(
     name = "delete",
     mixinStandardHelpOptions = true,
     sortOptions = false,
-    description = "Delete groups that have no members, with all they have committed.",
+    description = "Delete empty groups and their committed offsets.",
     footerHeading = "%nExamples:%n",
     footer = {"  bin/milena groups delete billing"})
 final class DeleteCommand implements Callable<Integer> {
 
-  @Parameters(arity = "1..*", paramLabel = "GROUP", description = "The groups' ids.")
+  @Parameters(arity = "1..*", paramLabel = "GROUP", description = "The group IDs.")
   private List<String> groups = List.of();
 
-  @Option(names = "--if-exists", description = "Accept that a group is not there.")
+  @Option(names = "--if-exists", description = "Do not fail if a group does not exist.")
   private boolean isMissingAccepted;
 
   @Mixin private Connection connection = new Connection();

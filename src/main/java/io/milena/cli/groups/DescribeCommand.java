@@ -45,7 +45,7 @@ import picocli.CommandLine.Parameters;
     })
 final class DescribeCommand implements Callable<Integer> {
 
-  @Parameters(arity = "1..*", paramLabel = "GROUP", description = "The groups' ids.")
+  @Parameters(arity = "1..*", paramLabel = "GROUP", description = "The group IDs.")
   private List<String> groups = List.of();
 
   @Mixin private Connection connection = new Connection();
@@ -75,11 +75,11 @@ final class DescribeCommand implements Callable<Integer> {
     return several.finish();
   }
 
-  /** What shows a group of any kind, and fills its report. */
+  /** Returns an action that prints a group of any protocol type and fills in its JSON report. */
   private Consumer<ObjectNode> description(
       Admin admin, String id, KafkaFuture<ConsumerGroupDescription> asked) {
     String doing = "describe group '" + id + "'";
-    // So the admin client says that a group is not of consumers.
+    // The admin client throws IllegalArgumentException if the group is not a consumer group.
     boolean isOther =
         asked
             .toCompletionStage()
@@ -95,7 +95,10 @@ final class DescribeCommand implements Callable<Integer> {
     return report -> describe(admin, group, report);
   }
 
-  /** Such as the workers of Kafka Connect: it has members, but no partitions. */
+  /**
+   * Describes a non-consumer group, such as Kafka Connect workers, which has members but no
+   * partitions.
+   */
   private void describeOther(ClassicGroupDescription group, ObjectNode report) {
     report
         .put("type", GroupType.CLASSIC.toString())

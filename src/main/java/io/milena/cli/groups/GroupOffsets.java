@@ -9,12 +9,12 @@ import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 
-/** What the commands about groups ask the cluster about offsets. */
+/** Offset lookups shared by the {@code groups} commands. */
 final class GroupOffsets {
 
   private GroupOffsets() {}
 
-  /** What the group has committed; partitions without a commit are left out. */
+  /** Returns the group's committed offsets. Partitions without a committed offset are omitted. */
   static Map<TopicPartition, OffsetAndMetadata> committed(Admin admin, String group) {
     Map<TopicPartition, OffsetAndMetadata> committed =
         new HashMap<>(
@@ -25,7 +25,7 @@ final class GroupOffsets {
     return committed;
   }
 
-  /** The offset of {@code spec} in each partition; -1 where there is none. */
+  /** Returns the offset that matches {@code spec} in each partition, or -1 if there is none. */
   static Map<TopicPartition, Long> offsets(
       Admin admin, Collection<TopicPartition> partitions, OffsetSpec spec) {
     Map<TopicPartition, OffsetSpec> question = HashMap.newHashMap(partitions.size());

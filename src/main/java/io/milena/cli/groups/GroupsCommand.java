@@ -2,7 +2,7 @@ package io.milena.cli.groups;
 
 import picocli.CommandLine.Command;
 
-/** The family of commands about consumer groups. */
+/** The parent of the {@code groups} subcommands. */
 @Command(
     name = "groups",
     mixinStandardHelpOptions = true,

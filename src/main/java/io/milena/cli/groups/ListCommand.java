@@ -24,7 +24,7 @@ import picocli.CommandLine.Option;
     footer = {"  bin/milena groups list", "  bin/milena groups list --output json"})
 final class ListCommand implements Callable<Integer> {
 
-  @Option(names = "--names", description = "Only their ids, one a line.")
+  @Option(names = "--names", description = "Print only the group IDs, one per line.")
   private boolean isNamesOnly;
 
   @Mixin private Connection connection = new Connection();
@@ -55,7 +55,7 @@ final class ListCommand implements Callable<Integer> {
             .put("state", state);
       }
       if (table.isEmpty() && !output.isJson()) {
-        output.remark("no groups: a consumer with a group id makes one");
+        output.remark("no groups: a group is created when a consumer with a group.id starts");
       } else {
         output.either(table, report);
       }

@@ -27,14 +27,14 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Moves the committed offsets of a group that has no members. */
+/** Resets the committed offsets of a group that has no members. */
 @Command(
     name = "reset-offsets",
     mixinStandardHelpOptions = true,
     sortOptions = false,
     description = {
-      "Move a group's committed offsets. Shows what it would do; --execute does it.",
-      "The group must have no members meanwhile."
+      "Reset a group's committed offsets. This is a dry run unless you add --execute.",
+      "The group must have no active members."
     },
     footerHeading = "%nExamples:%n",
     footer = {
@@ -45,7 +45,7 @@ import picocli.CommandLine.Parameters;
     })
 final class ResetOffsetsCommand implements Callable<Integer> {
 
-  @Parameters(paramLabel = "GROUP", description = "The group's id.")
+  @Parameters(paramLabel = "GROUP", description = "The group ID.")
   private String group = "";
 
   @Option(
@@ -54,38 +54,40 @@ final class ResetOffsetsCommand implements Callable<Integer> {
       description = "A topic, or some of its partitions. Repeatable.")
   private List<String> topics = new ArrayList<>();
 
-  @Option(names = "--all-topics", description = "Every partition the group has committed for.")
+  @Option(
+      names = "--all-topics",
+      description = "All partitions for which the group has committed offsets.")
   private boolean isAllTopics;
 
   @Option(
       names = "--to",
       paramLabel = "OFFSET",
       converter = StartOffsetConverter.class,
-      description = "Where to: " + StartOffset.SYNTAX + ".")
+      description = "The new offset: " + StartOffset.SYNTAX + ".")
   private @Nullable StartOffset target;
 
   @Option(
       names = "--shift-by",
       paramLabel = "N",
-      description = "So many records on, or with a minus back.")
+      description = "Shift the offsets forward by N, or backward if N is negative.")
   private @Nullable Long shift;
 
-  @Option(names = "--execute", description = "Do it, do not only show it.")
+  @Option(names = "--execute", description = "Apply the change instead of only showing it.")
   private boolean isExecuted;
 
   @Mixin private Connection connection = new Connection();
   @Mixin private Output output = new Output();
 
-  /** Offsets asked for that their partitions do not hold. */
+  /** The requested offsets that were out of range for their partitions. */
   private final Map<TopicPartition, Long> asked = new HashMap<>();
 
   @Override
   public Integer call() {
     if ((target == null) == (shift == null)) {
-      throw CliException.usage("say where to: either --to OFFSET or --shift-by N");
+      throw CliException.usage("specify either --to OFFSET or --shift-by N");
     }
     if (topics.isEmpty() != isAllTopics) {
-      throw CliException.usage("say of what: either --topic TOPIC or --all-topics");
+      throw CliException.usage("specify either --topic TOPIC or --all-topics");
     }
     try (Admin admin = connection.admin()) {
       Map<TopicPartition, OffsetAndMetadata> committed = GroupOffsets.committed(admin, group);
@@ -93,7 +95,7 @@ final class ResetOffsetsCommand implements Callable<Integer> {
           isAllTopics ? List.copyOf(committed.keySet()) : partitions(admin);
       if (partitions.isEmpty()) {
         throw new CliException(
-            ExitCode.NOT_FOUND, "group '" + group + "' has committed nothing: nothing to move");
+            ExitCode.NOT_FOUND, "group '" + group + "' has no committed offsets to reset");
       }
       Map<TopicPartition, Long> wanted = wanted(admin, partitions, committed);
       if (isExecuted) {
@@ -101,7 +103,7 @@ final class ResetOffsetsCommand implements Callable<Integer> {
         wanted.forEach((at, offset) -> moved.put(at, new OffsetAndMetadata(offset)));
         Failures.await(
             admin.alterConsumerGroupOffsets(group, moved).all(),
-            "move the offsets of group '" + group + "' (it must have no members)");
+            "reset the offsets of group '" + group + "' (it must have no members)");
       }
       print(wanted, committed);
       return ExitCode.OK;
@@ -129,7 +131,7 @@ final class ResetOffsetsCommand implements Callable<Integer> {
         if (current == null) {
           throw new CliException(
               ExitCode.NOT_FOUND,
-              "group '%s' has committed nothing for %s: --shift-by has nothing to start from"
+              "group '%s' has no committed offset for %s, which --shift-by requires"
                   .formatted(group, partition));
         }
         wanted.put(partition, shifted(current.offset(), shift));
@@ -158,7 +160,7 @@ final class ResetOffsetsCommand implements Callable<Integer> {
     }
   }
 
-  /** The partitions that {@code --topic} names. */
+  /** Returns the partitions that {@code --topic} selects. */
   private List<TopicPartition> partitions(Admin admin) {
     List<TopicPartition> partitions = new ArrayList<>();
     for (String text : topics) {
@@ -178,7 +180,7 @@ final class ResetOffsetsCommand implements Callable<Integer> {
       }
       for (String number : text.substring(colon + 1).split(",")) {
         if (!number.matches("\\d{1,9}")) {
-          throw CliException.usage("--topic: '" + number + "' is no partition number");
+          throw CliException.usage("--topic: '" + number + "' is not a partition number");
         }
         if (Integer.parseInt(number) >= count) {
           throw new CliException(
@@ -213,7 +215,7 @@ final class ResetOffsetsCommand implements Callable<Integer> {
     report.set("partitions", rows);
     output.either(table, report);
     if (!isExecuted) {
-      output.remark("nothing moved yet: --execute does it");
+      output.remark("dry run: add --execute to reset the offsets");
     }
   }
 }

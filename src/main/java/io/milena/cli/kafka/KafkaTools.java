@@ -11,9 +11,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Says with our commands what a script says with Kafka's: {@code kafka-topics --create --topic t}
- * is {@code topics create t}. What is printed is ours, but for lists of names, which scripts read.
- * Options that have no counterpart are refused, and the tools themselves work with a node, too.
+ * Translates invocations of Kafka's command-line tools into Milena commands. For example, {@code
+ * kafka-topics --create --topic t} becomes {@code topics create t}. The output is in Milena's
+ * format, except for lists of names, which scripts parse. Options without an equivalent are
+ * rejected; Apache Kafka's own tools also work with a Milena node.
  */
 public final class KafkaTools {
 
@@ -35,7 +36,7 @@ public final class KafkaTools {
           "to-latest",
           "all-topics");
 
-  /** Where the options of a tool have other names than they mostly have. */
+  /** Maps tool-specific option names to their common names. */
   private static final Map<String, String> SYNONYMS =
       Map.of(
           "broker-list", "bootstrap-server",
@@ -58,16 +59,16 @@ public final class KafkaTools {
     this.tool = tool;
   }
 
-  /** Whether a command is one of Kafka's. */
+  /** Returns whether a command name is that of a Kafka tool. */
   public static boolean isTool(String command) {
     return command.startsWith("kafka-");
   }
 
   /**
-   * The arguments of {@code milena} that do the same.
+   * Returns the equivalent arguments for {@code milena}.
    *
-   * @param arguments the tool's name without {@code .sh}, then what it was given
-   * @throws CliException for a tool or an option that has no counterpart
+   * @param arguments the tool's name without {@code .sh}, followed by its arguments
+   * @throws CliException if the tool or an option has no equivalent
    */
   public static List<String> translate(List<String> arguments) {
     List<String> expanded = expand(arguments);
@@ -156,10 +157,10 @@ public final class KafkaTools {
       case "kafka-console-consumer" -> consume();
       case "kafka-consumer-groups" -> groups();
       case "kafka-configs" -> configs();
-      default -> throw unknown("there is no such tool here");
+      default -> throw unknown("this tool is not supported");
     }
     if (command.isEmpty()) {
-      throw unknown("none of the options says what to do, such as --list");
+      throw unknown("specify an action, such as --list");
     }
   }
 
@@ -207,7 +208,7 @@ public final class KafkaTools {
     command.addAll(List.of("consume", required("topic")));
     String offset = value("offset").orElse("latest");
     command.addAll(List.of("--offset", flag("from-beginning") ? "earliest" : offset));
-    // With a time to wait it is to end by itself, as ours does that reads what there is.
+    // With a timeout the tool must exit on its own, as consume does without --follow.
     if (value("timeout-ms").isEmpty()) {
       command.add("--follow");
     }
@@ -261,7 +262,7 @@ public final class KafkaTools {
     }
   }
 
-  /** Lines with a key first, if this property says so. */
+  /** Adds {@code --key-separator} if the given reader or formatter property is true. */
   private void keys(String property) {
     Map<String, String> properties = new LinkedHashMap<>();
     for (String given : Optional.ofNullable(options.remove("property")).orElse(List.of())) {
@@ -273,16 +274,16 @@ public final class KafkaTools {
       command.addAll(List.of("--key-separator", separator));
     }
     if (!properties.isEmpty()) {
-      throw unknown("property " + properties.keySet().iterator().next() + " is not known here");
+      throw unknown("property " + properties.keySet().iterator().next() + " is not supported");
     }
   }
 
   private void refuseRest() {
     if (!options.isEmpty()) {
-      throw unknown("--" + options.keySet().iterator().next() + " is not known here");
+      throw unknown("--" + options.keySet().iterator().next() + " is not supported");
     }
     if (!operands.isEmpty()) {
-      throw unknown("'" + operands.getFirst() + "' is not known here");
+      throw unknown("'" + operands.getFirst() + "' is not supported");
     }
   }
 

@@ -1,4 +1,4 @@
-/** Kafka's own command-line tools, for scripts that call them by their names. */
+/** Emulations of Kafka's command-line tools, for scripts that call them by name. */
 @NullMarked
 package io.milena.cli.kafka;
 

@@ -10,15 +10,15 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** Reads logs from end to end and says what is wrong with them. */
+/** Reads logs completely and reports corruption. */
 @Command(
     name = "check",
     mixinStandardHelpOptions = true,
     sortOptions = false,
     description = {
-      "Read the log files of partitions from end to end and say what is wrong with them.",
-      "Every batch is checked against its checksum, and indexes, leader epochs and producer"
-          + " snapshots against the batches. Changes nothing. The node must not run."
+      "Read the log files of partitions completely and report corruption.",
+      "Verifies the checksum of every batch, and checks indexes, leader epochs and producer"
+          + " snapshots against the batches. Changes nothing. The node must be stopped."
     },
     footerHeading = "%nExamples:%n",
     footer = {
@@ -26,7 +26,7 @@ import picocli.CommandLine.Mixin;
       "  bin/milena log check orders-0 orders-1 --data /var/lib/milena",
       "  bin/milena log check /mnt/copy/orders-0 --output json",
       "",
-      "Exit codes: 0 all sound, 1 something is damaged or missing, 5 a node runs there."
+      "Exit codes: 0 all valid, 1 data is corrupt or missing, 5 a node is running."
     })
 final class CheckCommand implements Callable<Integer> {
 
@@ -50,7 +50,7 @@ final class CheckCommand implements Callable<Integer> {
     }
     boolean sound = found.stream().allMatch(LogCondition::sound);
     if (!sound) {
-      output.remark("'bin/milena log repair PARTITION' says what can be done");
+      output.remark("run 'bin/milena log repair PARTITION' to see the repair options");
     }
     return sound ? ExitCode.OK : ExitCode.FAILURE;
   }

@@ -9,12 +9,12 @@ import io.milena.log.check.LogCondition.Kind;
 import java.util.List;
 import java.util.Locale;
 
-/** How conditions of logs are shown. */
+/** Formats the results of log checks. */
 final class Findings {
 
   private Findings() {}
 
-  /** One word for a log as a whole. */
+  /** Returns the overall state of a log, as shown in the table and the JSON report. */
   static String state(LogCondition log) {
     if (log.has(Kind.DAMAGED)) {
       return "damaged";
@@ -29,7 +29,7 @@ final class Findings {
     return String.valueOf(log.directory().getFileName());
   }
 
-  /** A row for each log. */
+  /** Returns a table with one row per log. */
   static Table table(List<LogCondition> logs) {
     Table table =
         new Table("PARTITION", "STATE", "FROM", "TO", "SEGMENTS", "BATCHES", "RECORDS", "BYTES");
@@ -47,7 +47,7 @@ final class Findings {
     return table;
   }
 
-  /** A line for each finding. */
+  /** Returns one line per finding. */
   static List<String> lines(LogCondition log) {
     return log.findings().stream()
         .map(finding ->
@@ -58,11 +58,11 @@ final class Findings {
         .toList();
   }
 
-  /** Which offsets a cut would lose, or has lost. */
+  /** Describes the offsets that truncating the log loses. */
   static String losses(LogCondition log) {
     return log.knownEndOffset() > log.endOffset()
         ? "offsets " + log.endOffset() + " to " + (log.knownEndOffset() - 1)
-        : "no offsets that are known, only the bytes behind offset " + (log.endOffset() - 1);
+        : "no known offsets, only the bytes after offset " + (log.endOffset() - 1);
   }
 
   static ObjectNode json(LogCondition log) {

@@ -2,11 +2,11 @@ package io.milena.cli.log;
 
 import picocli.CommandLine.Command;
 
-/** The family of commands about the files of partitions. */
+/** The parent of the {@code log} subcommands. */
 @Command(
     name = "log",
     mixinStandardHelpOptions = true,
-    description = "Check and repair the log files of a node that does not run.",
+    description = "Check and repair the log files of a stopped node.",
     synopsisSubcommandLabel = "COMMAND",
     subcommands = {CheckCommand.class, RepairCommand.class},
     footerHeading = "%nExamples:%n",

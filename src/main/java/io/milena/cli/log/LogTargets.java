@@ -18,7 +18,10 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Which logs a command is about, and the lock that keeps a node from using them meanwhile. */
+/**
+ * Selects the logs that a command applies to, and locks them so that no node can use them
+ * concurrently.
+ */
 final class LogTargets {
 
   private static final String PARTITIONS = "partitions";
@@ -26,17 +29,18 @@ final class LogTargets {
   @Option(
       names = "--data",
       paramLabel = "DIR",
-      description = "The node's data directory. Default: MILENA_DATA, else 'data' here.")
+      description =
+          "The node's data directory. Default: MILENA_DATA, or 'data' in the Milena directory.")
   private @Nullable Path data;
 
   @Parameters(
       paramLabel = "DIR|PARTITION",
       description =
-          "Partitions of the data directory, as in orders-0, or directories: of one log, of many,"
-              + " or a node's. Default: all of the data directory.")
+          "A partition such as orders-0, a log's directory, a directory of logs, or a data"
+              + " directory. Default: all logs in the data directory.")
   private List<String> named = new ArrayList<>();
 
-  /** The directories of the logs. */
+  /** Returns the directories of the selected logs. */
   List<Path> logs() {
     Path root = data == null ? DataDirectory.defaultPath() : data;
     if (named.isEmpty()) {
@@ -53,7 +57,7 @@ final class LogTargets {
       } else {
         throw new CliException(
             ExitCode.NOT_FOUND,
-            "'%s' is no directory, and no partition in %s: name the node's data directory with --data"
+            "'%s' is neither a directory nor a partition in %s: specify the node's data directory with --data"
                 .formatted(name, root.resolve(PARTITIONS)));
       }
     }
@@ -70,9 +74,9 @@ final class LogTargets {
   }
 
   /**
-   * Does something while no node can use the logs.
+   * Runs a task while holding the locks of the logs' parent directories.
    *
-   * @throws CliException when a node does
+   * @throws CliException if a node is using one of them
    */
   static <T> T locked(List<Path> logs, Supplier<T> task) {
     List<LogDirectory> locked = new ArrayList<>();
@@ -99,7 +103,7 @@ final class LogTargets {
       }
       throw new CliException(
           ExitCode.CONFLICT,
-          "a node uses %s: stop it first, with 'bin/milena stop --data %s'"
+          "a node is using %s: stop it first with 'bin/milena stop --data %s'"
               .formatted(holder, holder.getParent()),
           failure);
     }

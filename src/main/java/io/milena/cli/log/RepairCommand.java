@@ -15,33 +15,33 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Mends logs; what loses records only when told to. */
+/** Repairs logs. Repairs that lose records are performed only with {@code --cut}. */
 @Command(
     name = "repair",
     mixinStandardHelpOptions = true,
     sortOptions = false,
     description = {
-      "Mend the log files of partitions. The node must not run.",
-      "Damaged indexes, leader epochs and producer snapshots are made anew, which loses nothing."
-          + " Damaged records stay as they are unless --cut is given: a partition with another"
-          + " replica is better copied from there (delete its directory), and a directory worth"
-          + " anything is worth a copy first."
+      "Repair the log files of partitions. The node must be stopped.",
+      "Corrupt indexes, leader epochs and producer snapshots are rebuilt without data loss. Corrupt"
+          + " records are left in place unless you specify --cut. If the partition has another"
+          + " replica, prefer deleting its directory so that it is replicated again. Back up"
+          + " important data before a repair."
     },
     footerHeading = "%nExamples:%n",
     footer = {
-      "  bin/milena log repair orders-0           # says what --cut would lose",
+      "  bin/milena log repair orders-0           # shows what --cut would lose",
       "  bin/milena log repair orders-0 --cut",
       "",
-      "Exit codes: 0 nothing is wrong any more, 1 something still is, 2 the logs are not Milena's,",
-      "5 a node runs there."
+      "Exit codes: 0 no problems remain, 1 problems remain, 2 the logs are not Milena's,",
+      "5 a node is running."
     })
 final class RepairCommand implements Callable<Integer> {
 
   @Option(
       names = "--cut",
       description =
-          "Cut a damaged log after the last sound batch before the damage. Everything behind is"
-              + " lost, the offsets are named.")
+          "Truncate a corrupt log after the last valid batch before the corruption. All later"
+              + " records are lost, and their offsets are printed.")
   private boolean isCut;
 
   @Mixin private LogTargets targets = new LogTargets();

@@ -1,4 +1,4 @@
-/** The commands that read and mend the logs of a node that does not run. */
+/** The commands that check and repair the logs of a stopped node. */
 @NullMarked
 package io.milena.cli.log;
 

@@ -21,7 +21,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Measures consuming. */
+/** Measures consumer throughput. */
 @Command(
     name = "consume",
     mixinStandardHelpOptions = true,
@@ -42,7 +42,7 @@ final class ConsumeCommand implements Callable<Integer> {
   @Option(
       names = {"-n", "--records"},
       paramLabel = "N",
-      description = "End after so many. Default: all that is there.")
+      description = "Stop after N records. Default: all existing records.")
   private long recordsMax = Long.MAX_VALUE;
 
   @Mixin private Connection connection = new Connection();
@@ -88,7 +88,7 @@ final class ConsumeCommand implements Callable<Integer> {
       } else if (now - lastProgress > connection.timeout().toNanos()) {
         throw new CliException(
             ExitCode.UNREACHABLE,
-            "no record of '%s' for %d s, with %d read: is every partition led?"
+            "received no records from '%s' for %d s, after %d records: check that every partition has a leader"
                 .formatted(topic, connection.timeout().toSeconds(), count));
       }
     }

@@ -28,15 +28,15 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Measures one record at a time: sent, acknowledged, read back. */
+/** Measures acknowledgement latency and end-to-end latency, one record at a time. */
 @Command(
     name = "latency",
     mixinStandardHelpOptions = true,
     sortOptions = false,
     description = {
       "Send one record at a time, read it back, and measure both.",
-      "One record is under way at a time, so this is the latency of a quiet cluster. The topic's"
-          + " partition 0 is used; the first tenth of the records warms up and is not counted."
+      "Only one record is in flight at a time, so this is the latency of an idle cluster. Uses"
+          + " partition 0. The first tenth of the records is a warm-up and is not counted."
     },
     footerHeading = "%nExamples:%n",
     footer = {
@@ -48,14 +48,16 @@ final class LatencyCommand implements Callable<Integer> {
   private static final Duration POLL_TIMEOUT = Duration.ofMillis(100);
   private static final int WARM_UP_FRACTION = 10;
 
-  @Parameters(paramLabel = "TOPIC", description = "The topic; made if it does not exist.")
+  @Parameters(
+      paramLabel = "TOPIC",
+      description = "The topic, which is created if it does not exist.")
   private String topic = "";
 
   @Option(
       names = {"-n", "--records"},
       paramLabel = "N",
       defaultValue = "5000",
-      description = "How many. Default: ${DEFAULT-VALUE}.")
+      description = "Number of records. Default: ${DEFAULT-VALUE}.")
   private int records = 5_000;
 
   @Option(
@@ -69,7 +71,7 @@ final class LatencyCommand implements Callable<Integer> {
       names = "--rate",
       paramLabel = "N",
       defaultValue = "0",
-      description = "Records a second at most. Default: no limit.")
+      description = "Maximum records per second. Default: no limit.")
   private double rate;
 
   @Mixin private ProducerOptions producing = new ProducerOptions();
@@ -138,7 +140,7 @@ final class LatencyCommand implements Callable<Integer> {
     while (!isReadBack(consumer, payload)) {
       if (System.nanoTime() - acknowledged > connection.timeout().toNanos()) {
         throw new CliException(
-            ExitCode.UNREACHABLE, "record " + index + " was acknowledged but is not read in time");
+            ExitCode.UNREACHABLE, "record " + index + " was acknowledged but not consumed in time");
       }
     }
     if (index >= records / WARM_UP_FRACTION) {

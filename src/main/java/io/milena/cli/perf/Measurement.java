@@ -6,9 +6,9 @@ import java.util.Locale;
 import org.HdrHistogram.Histogram;
 
 /**
- * A rate over a stretch of time.
+ * A throughput measurement.
  *
- * @param elapsedNs from the first record to the last answer
+ * @param elapsedNs the time from the first record to the last response
  */
 record Measurement(long records, long bytes, long elapsedNs) {
 
@@ -19,7 +19,7 @@ record Measurement(long records, long bytes, long elapsedNs) {
     return records / seconds();
   }
 
-  /** Megabytes of a million bytes. */
+  /** Returns the throughput in MB/s, where 1 MB is 1,000,000 bytes. */
   double megabytesPerSecond() {
     return bytes / BYTES_PER_MB / seconds();
   }
@@ -47,7 +47,7 @@ record Measurement(long records, long bytes, long elapsedNs) {
         .put("megabytesPerSecond", megabytesPerSecond());
   }
 
-  /** Percentiles of a histogram of nanoseconds, told in milliseconds. */
+  /** Formats the percentiles of a nanosecond histogram in milliseconds. */
   static String text(Histogram latencyNs) {
     return String.format(
         Locale.ROOT,

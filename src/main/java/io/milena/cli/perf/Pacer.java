@@ -3,14 +3,15 @@ package io.milena.cli.perf;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Spreads events evenly. Latencies are counted from {@link #awaitTurn}'s answer, when an event was
- * due, so that a stall of the server shows in every event it delayed (no coordinated omission).
+ * Paces events at a fixed rate. Latencies are measured from the scheduled time that {@link
+ * #awaitTurn} returns, so a server stall shows in every event that it delayed (no coordinated
+ * omission).
  *
- * @param perSecond events a second; 0 for as fast as they come
+ * @param perSecond the number of events per second, or 0 for no limit
  */
 record Pacer(double perSecond, long startNs) {
 
-  /** Waits until event {@code index} is due and says when that was. */
+  /** Waits until event {@code index} is due and returns its scheduled {@link System#nanoTime}. */
   long awaitTurn(long index) {
     if (perSecond <= 0) {
       return System.nanoTime();

@@ -2,7 +2,7 @@ package io.milena.cli.perf;
 
 import picocli.CommandLine.Command;
 
-/** The family of measurements. */
+/** The parent of the {@code perf} subcommands. */
 @Command(
     name = "perf",
     mixinStandardHelpOptions = true,
@@ -15,6 +15,6 @@ import picocli.CommandLine.Command;
       "  bin/milena perf consume bench",
       "  bin/milena perf latency bench --records 10000 --rate 1000",
       "",
-      "The client runs on this machine too and takes its share: compare like with like."
+      "The client also uses this machine's resources, so compare only similar setups."
     })
 public final class PerfCommand {}

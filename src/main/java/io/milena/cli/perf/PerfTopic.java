@@ -10,10 +10,10 @@ import java.util.Random;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 
-/** What the measurements need before they begin. */
+/** Setup shared by the {@code perf} commands. */
 final class PerfTopic {
 
-  /** Any fixed seed: two runs send the same bytes. */
+  /** An arbitrary fixed seed, so that every run sends the same bytes. */
   private static final long PAYLOAD_SEED = 20_261_121L;
 
   private static final int LETTERS = 26;
@@ -21,9 +21,9 @@ final class PerfTopic {
   private PerfTopic() {}
 
   /**
-   * Checks an option that counts something.
+   * Validates a count option.
    *
-   * @throws CliException where it is less than 1
+   * @throws CliException if the value is less than 1
    */
   static void checkPositive(String option, long value) {
     if (value < 1) {
@@ -31,7 +31,7 @@ final class PerfTopic {
     }
   }
 
-  /** Makes the topic unless it exists. */
+  /** Creates the topic if it does not exist. */
   static void ensure(Connection connection, String topic, int partitions) {
     try (Admin admin = connection.admin()) {
       Failures.await(
@@ -46,7 +46,9 @@ final class PerfTopic {
     }
   }
 
-  /** Random letters, as compressible as Kafka's own producer test makes them. */
+  /**
+   * Returns random letters, which compress like the payload of Kafka's producer performance test.
+   */
   static byte[] payload(int sizeBytes) {
     Random random = new Random(PAYLOAD_SEED);
     byte[] payload = new byte[sizeBytes];

@@ -18,7 +18,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Measures producing. */
+/** Measures producer throughput and latency. */
 @Command(
     name = "produce",
     mixinStandardHelpOptions = true,
@@ -32,17 +32,19 @@ import picocli.CommandLine.Parameters;
     })
 final class ProduceCommand implements Callable<Integer> {
 
-  /** Latencies are kept to three significant digits. */
+  /** The number of significant digits in latency histograms. */
   static final int LATENCY_DIGITS = 3;
 
-  @Parameters(paramLabel = "TOPIC", description = "The topic; made if it does not exist.")
+  @Parameters(
+      paramLabel = "TOPIC",
+      description = "The topic, which is created if it does not exist.")
   private String topic = "";
 
   @Option(
       names = {"-n", "--records"},
       paramLabel = "N",
       defaultValue = "100000",
-      description = "How many. Default: ${DEFAULT-VALUE}.")
+      description = "Number of records. Default: ${DEFAULT-VALUE}.")
   private long records = 100_000;
 
   @Option(
@@ -56,14 +58,16 @@ final class ProduceCommand implements Callable<Integer> {
       names = "--rate",
       paramLabel = "N",
       defaultValue = "0",
-      description = "Records a second; latency counts from when each was due. Default: no limit.")
+      description =
+          "Records per second. Latency is measured from the scheduled send time. Default: no"
+              + " limit.")
   private double rate;
 
   @Option(
       names = {"-p", "--partitions"},
       paramLabel = "N",
       defaultValue = "1",
-      description = "Partitions of a topic that is made. Default: ${DEFAULT-VALUE}.")
+      description = "Number of partitions if the topic is created. Default: ${DEFAULT-VALUE}.")
   private int partitions = 1;
 
   @Mixin private ProducerOptions producing = new ProducerOptions();
@@ -81,7 +85,7 @@ final class ProduceCommand implements Callable<Integer> {
     AtomicReference<Exception> refusal = new AtomicReference<>();
     Measurement measurement;
     try (KafkaProducer<byte[], byte[]> producer = connection.producer(producing.settings())) {
-      // The first look-up is not what is measured.
+      // Fetch the metadata before the measurement starts.
       PartitionsToWrite.require(producer, connection, topic, null, output::warning);
       long start = System.nanoTime();
       Pacer pacer = new Pacer(rate, start);

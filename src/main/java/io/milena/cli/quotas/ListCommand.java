@@ -23,7 +23,7 @@ import picocli.CommandLine.Mixin;
     name = "list",
     mixinStandardHelpOptions = true,
     sortOptions = false,
-    description = "List the quotas. 'quotas usage' shows who uses most of them.",
+    description = "List quotas. 'quotas usage' shows their utilization.",
     footerHeading = "%nExamples:%n",
     footer = {"  bin/milena quotas list"})
 final class ListCommand implements Callable<Integer> {
@@ -50,7 +50,7 @@ final class ListCommand implements Callable<Integer> {
                     entry.put("quota", quota).put("value", value);
                   }));
       if (table.isEmpty() && !output.isJson()) {
-        output.remark("no quotas: 'bin/milena quotas set' makes one");
+        output.remark("no quotas: create one with 'bin/milena quotas set'");
       } else {
         output.either(table, report);
       }
@@ -58,7 +58,7 @@ final class ListCommand implements Callable<Integer> {
     }
   }
 
-  /** A default has no name. */
+  /** Returns the entity name to display. A default entity has a null name. */
   private static String name(Map<String, String> names, String type) {
     return names.containsKey(type) && names.get(type) == null
         ? "(default)"

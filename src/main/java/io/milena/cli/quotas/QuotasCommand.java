@@ -2,14 +2,14 @@ package io.milena.cli.quotas;
 
 import picocli.CommandLine.Command;
 
-/** The family of commands about quotas. */
+/** The parent of the {@code quotas} subcommands. */
 @Command(
     name = "quotas",
     mixinStandardHelpOptions = true,
     description = {
-      "Say how much clients may do at each node; those that exceed it wait.",
-      "The closest quota holds: a user's before a client id's, one of both before one of either,"
-          + " and by name before the default."
+      "Manage per-node client quotas. Clients that exceed them are throttled.",
+      "The most specific quota applies: user before client ID, both before either one, and a named"
+          + " entity before the default."
     },
     synopsisSubcommandLabel = "COMMAND",
     subcommands = {ListCommand.class, SetCommand.class, RemoveCommand.class, UsageCommand.class},

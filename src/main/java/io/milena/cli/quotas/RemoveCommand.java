@@ -16,12 +16,12 @@ import picocli.CommandLine.Parameters;
     name = "remove",
     mixinStandardHelpOptions = true,
     sortOptions = false,
-    description = "Remove quotas, whether they were there or not.",
+    description = "Remove quotas. Succeeds even if they are not set.",
     footerHeading = "%nExamples:%n",
     footer = {"  bin/milena quotas remove --user ana producer_byte_rate"})
 final class RemoveCommand implements Callable<Integer> {
 
-  @Parameters(arity = "1..*", paramLabel = "QUOTA", description = "Their names.")
+  @Parameters(arity = "1..*", paramLabel = "QUOTA", description = "The quota names.")
   private List<String> quotas = List.of();
 
   @Mixin private Whose whose = new Whose();

@@ -18,10 +18,10 @@ import picocli.CommandLine.Parameters;
     mixinStandardHelpOptions = true,
     sortOptions = false,
     description = {
-      "Set quotas, each for one node and one second:",
+      "Set quotas. Each applies per node and per second:",
       "producer_byte_rate and consumer_byte_rate in bytes; request_percentage, where 100 is one"
           + " network thread; controller_mutation_rate in partitions created or deleted;"
-          + " connection_creation_rate in connections, of an IP address."
+          + " connection_creation_rate in connections per IP address."
     },
     footerHeading = "%nExamples:%n",
     footer = {

@@ -18,14 +18,14 @@ import org.apache.kafka.clients.admin.Admin;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** Shows who uses most of the quotas. */
+/** Shows the clients with the highest quota utilization. */
 @Command(
     name = "usage",
     mixinStandardHelpOptions = true,
     sortOptions = false,
     description = {
-      "Show who has used most of their quotas in the last seconds, 100 at each node.",
-      "Who is above 100% has to wait."
+      "Show the 100 clients per node with the highest recent quota utilization.",
+      "Clients above 100% are throttled."
     },
     footerHeading = "%nExamples:%n",
     footer = {"  bin/milena quotas usage"})
@@ -59,7 +59,7 @@ final class UsageCommand implements Callable<Integer> {
             }
           });
       if (table.isEmpty() && !output.isJson()) {
-        output.remark("nobody has used a quota lately");
+        output.remark("no recent quota usage");
       } else {
         output.either(table, report);
       }

@@ -11,7 +11,7 @@ import org.apache.kafka.common.quota.ClientQuotaEntity;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options that say for whom a quota is. */
+/** The options that select the entity to which a quota applies. */
 final class Whose {
 
   @Option(
@@ -42,7 +42,7 @@ final class Whose {
     add(names, ClientQuotaEntity.IP, ip, isDefaultIp);
     if (names.isEmpty()) {
       throw CliException.usage(
-          "for whom? Give --user, --client-id or --ip, or one of them with 'default-' before it");
+          "specify --user, --client-id, --ip, --default-user, --default-client-id or --default-ip");
     }
     return new ClientQuotaEntity(names);
   }
@@ -50,14 +50,14 @@ final class Whose {
   private static void add(
       Map<String, @Nullable String> names, String type, @Nullable String name, boolean isDefault) {
     if (name != null && isDefault) {
-      throw CliException.usage("--" + type + " and --default-" + type + " exclude each other");
+      throw CliException.usage("--" + type + " and --default-" + type + " are mutually exclusive");
     }
     if (name != null || isDefault) {
       names.put(type, name);
     }
   }
 
-  /** Changes their quotas. */
+  /** Alters the quotas of the selected entity. */
   void change(Admin admin, List<ClientQuotaAlteration.Op> changes) {
     Failures.await(
         admin.alterClientQuotas(List.of(new ClientQuotaAlteration(entity(), changes))).all(),

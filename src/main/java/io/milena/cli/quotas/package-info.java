@@ -1,4 +1,4 @@
-/** {@code milena quotas}: how much clients may do. */
+/** {@code milena quotas}: manages client quotas. */
 @NullMarked
 package io.milena.cli.quotas;
 

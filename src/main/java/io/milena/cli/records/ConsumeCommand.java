@@ -41,9 +41,9 @@ import picocli.CommandLine.Parameters;
     sortOptions = false,
     description = {
       "Print records of a topic to standard output.",
-      "Reads what the topic holds when the command starts, then ends; --follow goes on with what"
-          + " comes in. With --group it takes its share of the partitions, begins where the group"
-          + " left off, and commits what it has printed."
+      "Reads to the current end of the topic and exits; --follow waits for new records. With"
+          + " --group, it reads its assigned partitions from the group's committed offsets and"
+          + " commits what it has printed."
     },
     footerHeading = "%nExamples:%n",
     footer = {
@@ -56,12 +56,12 @@ import picocli.CommandLine.Parameters;
       "  bin/milena consume orders --offset -3d --csv > orders.csv",
       "  bin/milena consume orders --group billing --follow",
       "",
-      "--format knows %%t topic, %%p partition, %%o offset, %%T timestamp, %%I timestamp (ISO),",
+      "--format supports %%t topic, %%p partition, %%o offset, %%T timestamp, %%I timestamp (ISO),",
       "%%k key, %%s value, %%K and %%S their sizes, %%h headers, and \\n \\t \\r \\0."
     })
 public final class ConsumeCommand implements Callable<Integer> {
 
-  /** What separates the fields that --show adds. */
+  /** The separator between the fields that --show adds. */
   private static final String FIELD_SEPARATOR = "\\t";
 
   private static final int OUTPUT_BUFFER_SIZE_BYTES = 64 * 1024;
@@ -69,7 +69,7 @@ public final class ConsumeCommand implements Callable<Integer> {
   /** How long an interrupted command may take to commit and leave its group. */
   private static final long INTERRUPT_WAIT_MS = 5_000;
 
-  /** What --show can put before the value. */
+  /** The fields that --show can print before the value. */
   enum Field {
     PARTITION("%p"),
     OFFSET("%o"),
@@ -77,7 +77,7 @@ public final class ConsumeCommand implements Callable<Integer> {
     HEADERS("%h"),
     KEY("%k"),
 
-    /** Every one of the above. */
+    /** All of the fields above. */
     ALL("");
 
     private final String template;
@@ -111,17 +111,17 @@ public final class ConsumeCommand implements Callable<Integer> {
       paramLabel = "OFFSET",
       converter = StartOffsetConverter.class,
       description =
-          "Begin at: "
+          "Start at: "
               + StartOffset.SYNTAX
-              + ". With --group: where the group has committed"
-              + " nothing, earliest or latest. Default: earliest.")
+              + ". With --group, only earliest or latest, which applies if there is no"
+              + " committed offset. Default: earliest.")
   private @Nullable StartOffset offset;
 
   @Option(
       names = {"-p", "--partition"},
       paramLabel = "N",
       split = ",",
-      description = "Only these partitions. Repeatable, or with commas.")
+      description = "Read only these partitions. Repeatable or comma-separated.")
   private List<Integer> partitions = List.of();
 
   @Option(
@@ -133,12 +133,12 @@ public final class ConsumeCommand implements Callable<Integer> {
   @Option(
       names = {"-n", "--count"},
       paramLabel = "N",
-      description = "End after so many records.")
+      description = "Exit after N records.")
   private long count = Long.MAX_VALUE;
 
   @Option(
       names = {"-f", "--follow"},
-      description = "Go on with new records until interrupted.")
+      description = "Keep reading new records until interrupted.")
   private boolean isFollowing;
 
   @Option(names = "--tail", description = "Short for --offset latest --follow.")
@@ -148,26 +148,25 @@ public final class ConsumeCommand implements Callable<Integer> {
       names = "--show",
       paramLabel = "FIELD",
       split = ",",
-      description = "Before each value: ${COMPLETION-CANDIDATES}. With commas; tab-separated.")
+      description =
+          "Comma-separated fields to print before each value, separated by tabs:"
+              + " ${COMPLETION-CANDIDATES}.")
   private List<Field> shown = List.of();
 
   @Option(
       names = {"-K", "--key-separator"},
       paramLabel = "TEXT",
-      description = "Print the key and this before each value.")
+      description = "Print the key and this separator before each value.")
   private @Nullable String keySeparator;
 
-  @Option(
-      names = "--format",
-      paramLabel = "TEMPLATE",
-      description = "Print by this template; see below.")
+  @Option(names = "--format", paramLabel = "TEMPLATE", description = "Output template; see below.")
   private @Nullable String template;
 
   @Option(
       names = "--null-marker",
       paramLabel = "TEXT",
       defaultValue = "",
-      description = "What stands for a key or value that is null. Default: nothing.")
+      description = "Text to print for a null key or value. Default: empty.")
   private String nullMarker = "";
 
   @Option(
@@ -186,7 +185,7 @@ public final class ConsumeCommand implements Callable<Integer> {
   @Option(
       names = "--decode",
       description =
-          "Decode them with --output json, too, which otherwise has the bytes for a copy.")
+          "Decode keys and values with --output json, which otherwise preserves the bytes.")
   private boolean isDecoded;
 
   @Option(
@@ -200,7 +199,7 @@ public final class ConsumeCommand implements Callable<Integer> {
   @Option(
       names = "--value-deserializer",
       paramLabel = "FORMAT",
-      description = "The same for values.")
+      description = "How values are decoded; see --key-deserializer.")
   private @Nullable DataFormat valueFormat;
 
   @Option(names = "--csv", description = "Print CSV with a header row. Timestamps are in UTC.")
@@ -216,7 +215,8 @@ public final class ConsumeCommand implements Callable<Integer> {
         offset != null ? offset : isTail ? new StartOffset.Latest() : new StartOffset.Earliest();
     checkOptions(start);
     CountDownLatch isDone = new CountDownLatch(1);
-    // Not closed: standard output belongs to the process, and each poll flushes what it brought.
+    // The stream is not closed, because standard output belongs to the process. Each poll flushes
+    // it.
     OutputStream out =
         new BufferedOutputStream(
             new FileOutputStream(FileDescriptor.out), OUTPUT_BUFFER_SIZE_BYTES);
@@ -244,12 +244,12 @@ public final class ConsumeCommand implements Callable<Integer> {
         output.remark(
             group == null
                 ? "no records in that range of '" + topic + "'"
-                : "nothing new in '%s' for group '%s'".formatted(topic, group));
+                : "no new records in '%s' for group '%s'".formatted(topic, group));
       }
     } catch (WakeupException _) {
-      // Interrupted: what was printed is committed, the group is left.
+      // Interrupted. The printed records have been committed, and the consumer has left the group.
     } catch (ConsumeLoop.ReaderGone _) {
-      // Whoever reads our output has seen enough, as 'head' does.
+      // The reader of the output, such as 'head', closed the pipe.
       Runtime.getRuntime().halt(ExitCode.OK);
     } catch (IOException | KafkaException e) {
       throw Failures.failed("consume from '" + topic + "'", e);
@@ -291,7 +291,7 @@ public final class ConsumeCommand implements Callable<Integer> {
     }
     if (template != null && (output.isJson() || keySeparator != null || !shown.isEmpty())) {
       throw CliException.usage(
-          "--format goes alone: not with --output json, --show, --key-separator");
+          "--format cannot be combined with --output json, --show or --key-separator");
     }
     if (isCsv
         && (template != null || output.isJson() || keySeparator != null || !shown.isEmpty())) {
@@ -303,18 +303,18 @@ public final class ConsumeCommand implements Callable<Integer> {
     }
     if (!partitions.isEmpty()) {
       throw CliException.usage(
-          "--partition does not go with --group: the group assigns partitions");
+          "--partition cannot be combined with --group: the group assigns partitions");
     }
     if (!(start instanceof StartOffset.Earliest || start instanceof StartOffset.Latest)) {
       throw CliException.usage(
-          "with --group, --offset is earliest or latest: move the group with 'bin/milena groups"
-              + " reset-offsets'");
+          "with --group, --offset must be earliest or latest: for other offsets, use 'bin/milena"
+              + " groups reset-offsets'");
     }
   }
 
   private RecordFormat decoding(RecordFormat format) {
     if (isRaw && (isDecoded || keyFormat != null || valueFormat != null)) {
-      throw CliException.usage("--raw does not go with --decode or a deserializer");
+      throw CliException.usage("--raw cannot be combined with --decode or a deserializer");
     }
     DataFormat fallback =
         isRaw || (output.isJson() && !isDecoded) ? DataFormat.STRING : DataFormat.AUTO;

@@ -23,12 +23,14 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.WakeupException;
 
-/** Reads records and writes them out until the end, a count, or an interruption. */
+/**
+ * Reads and prints records until it reaches the end offsets or the record limit, or is interrupted.
+ */
 final class ConsumeLoop {
 
   private static final Duration POLL_TIMEOUT = Duration.ofMillis(250);
 
-  /** Whoever reads the output has closed it. */
+  /** Thrown when the reader of the output has closed the pipe. */
   static final class ReaderGone extends RuntimeException {
 
     ReaderGone(IOException cause) {
@@ -49,7 +51,7 @@ final class ConsumeLoop {
   private long count;
   private long lastRecordNanos = System.nanoTime();
 
-  /** Whether it has been said that a partition that is followed has no leader. */
+  /** Whether the warning about a partition without a leader has been printed. */
   private boolean isLeaderlessTold;
 
   ConsumeLoop(
@@ -105,9 +107,9 @@ final class ConsumeLoop {
   /** Reads as a member of the consumer's group and commits what was written. */
   long readInGroup(String topic) throws IOException {
     Map<TopicPartition, Long> ends = new HashMap<>();
-    if (isFollowing) { // a group goes on with the partitions that are led
+    if (isFollowing) { // the group continues with the partitions that have a leader
       ReadPlan.partitionsOf(consumer, connection, topic, List.of());
-    } else { // an unknown topic is an error, not a wait without end
+    } else { // fail for an unknown topic instead of waiting indefinitely
       ReadPlan.partitions(consumer, connection, topic, List.of(), false);
     }
     consumer.subscribe(
@@ -144,7 +146,7 @@ final class ConsumeLoop {
         if (!isFollowing && !isAssigned && System.nanoTime() > deadline) {
           throw new CliException(
               ExitCode.UNREACHABLE,
-              "the group gave this member no partition of '%s' within %d s: other members may hold all of them"
+              "the group assigned no partition of '%s' to this member within %d s: other members may own all of them"
                   .formatted(topic, timeout.toSeconds()));
         }
       }
@@ -167,10 +169,13 @@ final class ConsumeLoop {
     }
   }
 
-  /** What is awaited without end gets a word; what must end, and cannot, is given up. */
+  /**
+   * Handles an empty poll. With --follow, warns about missing leaders. Otherwise, fails if a leader
+   * is missing or no record has arrived within the timeout.
+   */
   private void onNothing(String topic) {
     List<Integer> assigned = consumer.assignment().stream().map(TopicPartition::partition).toList();
-    // As the consumer knows it: it asks again by itself whenever a leader does not answer as one.
+    // The consumer's cached metadata suffices, because it is refreshed whenever a leader fails.
     boolean isLed = !Leaderless.isAny(ReadPlan.partitionsOf(consumer, connection, topic, assigned));
     if (isFollowing) {
       if (isLed) {
@@ -182,14 +187,14 @@ final class ConsumeLoop {
     }
     if (!isLed) {
       Leaderless.await(connection, topic, assigned)
-          .refuse("read on from topic '%s' after %d records".formatted(topic, count), false);
+          .refuse("continue reading topic '%s' after %d records".formatted(topic, count), false);
     }
     if (System.nanoTime() - lastRecordNanos > timeout.toNanos()) {
       throw new CliException(
           ExitCode.UNREACHABLE,
-          "no more records of '%s' came within %d s, after %d of them: is the cluster healthy?"
+          "received no more records from '%s' within %d s, after %d records:"
                   .formatted(topic, timeout.toSeconds(), count)
-              + " 'bin/milena cluster' shows it, --timeout waits longer");
+              + " check the cluster's health with 'bin/milena cluster', or increase --timeout");
     }
   }
 
@@ -205,7 +210,7 @@ final class ConsumeLoop {
       trouble = String.valueOf(unanswered.getMessage());
     }
     isLeaderlessTold = true;
-    warnings.accept(trouble + ". Waiting for that to end");
+    warnings.accept(trouble + ". Waiting for recovery");
   }
 
   private void write(ConsumerRecords<byte[], byte[]> records) throws IOException {
@@ -230,7 +235,7 @@ final class ConsumeLoop {
     }
   }
 
-  /** Commits no further than what was written. */
+  /** Commits the offsets of the printed records only. */
   private void commit() {
     if (!printed.isEmpty()) {
       consumer.commitSync(Map.copyOf(printed), timeout);

@@ -7,12 +7,15 @@ import java.io.InputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lines as bytes, so that records hold what the input held, whether that is text in UTF-8 or not. A
- * line ends with LF or CR LF; the last one need not.
+ * Reads lines as bytes, so that records preserve the input even if it is not valid UTF-8. A line
+ * ends with LF or CR LF. The last line needs no terminator.
  */
 final class InputLines {
 
-  /** Far above what brokers take; without it a file without line ends would use up all memory. */
+  /**
+   * The maximum line length, far above what brokers accept. It prevents a file without line breaks
+   * from exhausting memory.
+   */
   static final int LINE_MAX_BYTES = 32 * 1024 * 1024;
 
   private static final int BUFFER_BYTES = 64 * 1024;
@@ -28,9 +31,9 @@ final class InputLines {
   }
 
   /**
-   * The next line without its end; null at the end of the input.
+   * Returns the next line without its terminator, or null at the end of the input.
    *
-   * @throws CliException for a line that is longer than {@link #LINE_MAX_BYTES}
+   * @throws CliException if the line is longer than {@link #LINE_MAX_BYTES}
    */
   byte @Nullable [] next() throws IOException {
     line.reset();
@@ -50,7 +53,7 @@ final class InputLines {
       line.write(buffer, from, next - from);
       if (line.size() > LINE_MAX_BYTES) {
         throw CliException.usage(
-            "it is longer than " + LINE_MAX_BYTES + " bytes, which no record may be");
+            "it is longer than " + LINE_MAX_BYTES + " bytes, the limit for a record");
       }
       if (next < end) {
         next++;

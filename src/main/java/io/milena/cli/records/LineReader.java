@@ -9,13 +9,13 @@ import org.apache.kafka.common.header.internals.RecordHeaders;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes a record of a line of text: {@code [headers TAB] [key SEPARATOR] value}.
+ * Parses a line of text into a record: {@code [headers TAB] [key SEPARATOR] value}.
  *
- * @param keySeparator what ends the key; null if lines have none
+ * @param keySeparator the text between key and value, or null if lines have no key
  * @param hasHeaders whether lines begin with {@code name=value,name=value} and a tab
- * @param nullMarker a key or value that is exactly this text is null; null if nothing is
- * @param partition where all records go; null leaves it to the key
- * @param key the key of lines that have none of their own; null for none
+ * @param nullMarker the text that represents a null key or value, or null if there is none
+ * @param partition the partition for all records, or null to partition by key
+ * @param key the key for lines without their own key, or null for none
  */
 record LineReader(
     String topic,
@@ -26,13 +26,13 @@ record LineReader(
     @Nullable String key) {
 
   /**
-   * Reads one line, without its line end. Bytes are kept as they are, whether they are text or not.
+   * Parses one line, given without its terminator. Bytes are preserved even if they are not text.
    *
-   * @throws CliException where a separator is missing
+   * @throws CliException if a separator is missing
    */
   ProducerRecord<byte[], byte[]> read(byte[] line) {
     RecordHeaders headers = new RecordHeaders();
-    String rest = new String(line, StandardCharsets.ISO_8859_1); // a character for each byte
+    String rest = new String(line, StandardCharsets.ISO_8859_1); // one character per byte
     if (hasHeaders) {
       int tab = rest.indexOf('\t');
       if (tab < 0) {
@@ -70,14 +70,16 @@ record LineReader(
     }
   }
 
-  /** The bytes of a part of a line; null where it is the marker for that. */
+  /** Returns the bytes of part of a line, or null if it equals the null marker. */
   private byte @Nullable [] bytes(String part) {
     return nullMarker != null && part.equals(asBytes(nullMarker))
         ? null
         : part.getBytes(StandardCharsets.ISO_8859_1);
   }
 
-  /** Text as it looks in a line, a character for each byte. */
+  /**
+   * Returns the UTF-8 bytes of the text as a string with one character per byte, as lines are held.
+   */
   private static String asBytes(String text) {
     return new String(text.getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1);
   }
@@ -85,7 +87,7 @@ record LineReader(
   private static String text(String bytes) {
     String text = Utf8.decode(ByteBuffer.wrap(bytes.getBytes(StandardCharsets.ISO_8859_1)));
     if (text == null) {
-      throw CliException.usage("the name of a header is not UTF-8, which names have to be");
+      throw CliException.usage("header names must be valid UTF-8");
     }
     return text;
   }

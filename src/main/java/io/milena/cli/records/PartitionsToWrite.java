@@ -18,20 +18,23 @@ import org.apache.kafka.common.PartitionInfo;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
-/** Whether there is somewhere to send records: what a producer finds out by waiting for it. */
+/**
+ * Checks that a topic's partitions can accept records. A producer would reveal this only by timing
+ * out.
+ */
 public final class PartitionsToWrite {
 
-  /** After so long without an answer it is worth a question of our own. */
+  /** How long to wait for the producer's metadata before checking whether the topic exists. */
   private static final Duration PATIENCE = Duration.ofSeconds(2);
 
   private PartitionsToWrite() {}
 
   /**
-   * Fails where nothing can be sent, for want of the topic or of a leader, and tells of partitions
-   * whose records will wait. Makes the topic, where the cluster makes topics by itself.
+   * Fails if the topic does not exist or no target partition has a leader, and warns if only some
+   * partitions have none. Creates the topic if the cluster has automatic topic creation enabled.
    *
-   * @param partition where all records go; null for any
-   * @param warnings for what is no failure yet
+   * @param partition the partition for all records, or null for any
+   * @param warnings receives non-fatal problems
    */
   public static void require(
       Producer<?, ?> producer,
@@ -52,13 +55,16 @@ public final class PartitionsToWrite {
       without.refuse("produce to '" + topic + "'", false);
     } else if (!without.partitions().isEmpty()) {
       warnings.accept(
-          without.message() + ". Records whose key belongs there are refused after --timeout");
+          without.message()
+              + ". Records whose keys map to such a partition will fail after --timeout");
     }
   }
 
   /**
-   * @param count of the partitions that there are
-   * @param hint what else to do, or nothing
+   * Returns the exception for a partition that does not exist.
+   *
+   * @param count the topic's partition count
+   * @param hint a suggestion to append to the message, or an empty string
    */
   static CliException missing(String topic, int partition, int count, String hint) {
     return new CliException(
@@ -67,14 +73,17 @@ public final class PartitionsToWrite {
             .formatted(topic, partition, count - 1, hint));
   }
 
-  /** Refuses with the reason, if it was for want of a leader that records waited in vain. */
+  /** Throws a more specific exception if the failure is a timeout caused by a missing leader. */
   public static void explain(Connection connection, String topic, Throwable failure) {
     if (Failures.unwrap(failure) instanceof TimeoutException) {
       Leaderless.await(connection, topic, List.of()).refuse("produce to '" + topic + "'", false);
     }
   }
 
-  /** A producer asks for a topic that is not there until its timeout. */
+  /**
+   * Returns the topic's partitions. Fails early for an unknown topic, which the producer would
+   * retry until its timeout.
+   */
   private static List<PartitionInfo> known(
       Producer<?, ?> producer, Connection connection, String topic) {
     CompletableFuture<List<PartitionInfo>> answer = new CompletableFuture<>();
@@ -113,7 +122,7 @@ public final class PartitionsToWrite {
       }
       throw new CliException(
           ExitCode.NOT_FOUND,
-          "cannot produce to '%s': the topic does not exist and is not made by itself: 'bin/milena topics create %s' makes it"
+          "cannot produce to '%s': the topic does not exist and was not created automatically: create it with 'bin/milena topics create %s'"
               .formatted(topic, topic),
           failure);
     }

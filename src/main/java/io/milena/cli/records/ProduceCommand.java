@@ -39,9 +39,9 @@ import picocli.CommandLine.Parameters;
     mixinStandardHelpOptions = true,
     sortOptions = false,
     description = {
-      "Send records, one a line, from standard input or files.",
-      "Says on standard error how many the cluster has acknowledged. What a record is refused for"
-          + " ends the command with 1; what was sent before it stays."
+      "Send records, one per line, from standard input or files.",
+      "Prints the number of acknowledged records to standard error. If a record is rejected, the"
+          + " command exits with code 1, and the records sent before it remain in the topic."
     },
     footerHeading = "%nExamples:%n",
     footer = {
@@ -53,7 +53,7 @@ import picocli.CommandLine.Parameters;
       "  bin/milena consume a --output json | bin/milena produce b --input json",
       "  curl -N 'http://127.0.0.1:8080/stream?topics=a' | bin/milena produce b --input json",
       "",
-      "A line of JSON, of which only \"value\" must be there:",
+      "A line of JSON input, in which only \"value\" is required:",
       "  {\"key\":\"k\",\"value\":\"v\",\"headers\":{\"h\":\"x\"},\"partition\":0,",
       "   \"timestamp\":1763700000000}",
       "A null value is a tombstone, an object is sent as its JSON text, and keyBase64",
@@ -61,7 +61,7 @@ import picocli.CommandLine.Parameters;
     })
 public final class ProduceCommand implements Callable<Integer> {
 
-  /** How lines are read. */
+  /** The input format. */
   enum InputForm {
     TEXT,
     JSON;
@@ -84,7 +84,7 @@ public final class ProduceCommand implements Callable<Integer> {
   @Option(
       names = {"-K", "--key-separator"},
       paramLabel = "TEXT",
-      description = "Each line is KEY TEXT VALUE, for example with ':' or '\\t'.")
+      description = "Separator between the key and the value in each line, such as ':' or '\\t'.")
   private @Nullable String keySeparator;
 
   @Option(
@@ -108,29 +108,29 @@ public final class ProduceCommand implements Callable<Integer> {
       names = {"-i", "--input"},
       paramLabel = "FORM",
       defaultValue = "text",
-      description = "How lines are read: ${COMPLETION-CANDIDATES}. Default: ${DEFAULT-VALUE}.")
+      description = "Input format: ${COMPLETION-CANDIDATES}. Default: ${DEFAULT-VALUE}.")
   private InputForm input = InputForm.TEXT;
 
   @Option(
       names = "--null-marker",
       paramLabel = "TEXT",
-      description = "A key or value that is exactly this is null: a null value is a tombstone.")
+      description = "Text that represents a null key or value. A null value is a tombstone.")
   private @Nullable String nullMarker;
 
   @Option(
       names = {"-p", "--partition"},
       paramLabel = "N",
-      description = "Send all to this partition. Default: by key.")
+      description = "Send all records to this partition. Default: partition by key.")
   private @Nullable Integer partition;
 
   @Option(
       names = "--by-key",
-      description = "With --input json: by key, whatever partition a line says.")
+      description = "With --input json, partition by key and ignore each line's partition.")
   private boolean isByKey;
 
   @Option(
       names = {"-q", "--quiet"},
-      description = "Do not say how many were sent.")
+      description = "Do not print the number of records sent.")
   private boolean isQuiet;
 
   @Mixin private SchemaOptions schemas = new SchemaOptions();
@@ -147,15 +147,16 @@ public final class ProduceCommand implements Callable<Integer> {
   public Integer call() {
     if (input == InputForm.JSON && (keySeparator != null || hasHeaders || key != null)) {
       throw CliException.usage(
-          "--input json takes key and headers from each line: not with --key, --key-separator,"
-              + " --headers");
+          "--input json takes the key and headers from each line and cannot be combined with --key,"
+              + " --key-separator or --headers");
     }
     if (isByKey && (input != InputForm.JSON || partition != null)) {
-      throw CliException.usage("--by-key is for --input json, without --partition");
+      throw CliException.usage(
+          "--by-key requires --input json and cannot be combined with --partition");
     }
     checkArguments();
     try (KafkaProducer<byte[], byte[]> producer = connection.producer(producing.settings())) {
-      // Interrupted, the records already read still go out.
+      // If the command is interrupted, send the records that it has already read.
       Thread flush = new Thread(producer::flush, "flush");
       Runtime.getRuntime().addShutdownHook(flush);
       PartitionsToWrite.require(producer, connection, topic, partition, output::warning);
@@ -233,7 +234,7 @@ public final class ProduceCommand implements Callable<Integer> {
     }
   }
 
-  /** The producer would wait for the partition until its timeout. */
+  /** Fails if the partition does not exist. The producer would wait for it until its timeout. */
   private void checkPartition(KafkaProducer<?, ?> producer, @Nullable Integer wanted) {
     if (wanted == null || wanted < partitionCount) {
       return;
@@ -241,17 +242,20 @@ public final class ProduceCommand implements Callable<Integer> {
     partitionCount = producer.partitionsFor(topic).size();
     if (wanted >= partitionCount) {
       throw PartitionsToWrite.missing(
-          topic, wanted, partitionCount, "; --by-key lets the key choose");
+          topic, wanted, partitionCount, "; use --by-key to partition by key");
     }
   }
 
-  /** The JVM has put U+FFFD where the bytes of an argument are no text. */
+  /**
+   * Rejects arguments that contain U+FFFD, which the JVM substitutes for bytes that it cannot
+   * decode.
+   */
   private void checkArguments() {
     String all = String.join("", fixedHeaders.keySet()) + String.join("", fixedHeaders.values());
     for (String argument : Arrays.asList(key, keySeparator, nullMarker, all)) {
       if (argument != null && argument.indexOf('\ufffd') >= 0) {
         throw CliException.usage(
-            "'%s' is no text in this terminal's locale: bytes go into \"keyBase64\" and the like of --input json"
+            "'%s' is not valid text in this terminal's locale: for binary data, use --input json with fields such as \"keyBase64\""
                 .formatted(argument));
       }
     }
@@ -272,7 +276,7 @@ public final class ProduceCommand implements Callable<Integer> {
   private void tell() {
     long count = acknowledged.sum();
     if (isQuiet || (!isDone && count == 0 && !output.isJson())) {
-      return; // that nothing was sent is what the error says
+      return; // the error message already implies that nothing was sent
     }
     if (output.isJson()) {
       output.json(Output.object().put("topic", topic).put("records", count));

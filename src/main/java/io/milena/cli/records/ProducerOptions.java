@@ -5,7 +5,7 @@ import java.util.Map;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import picocli.CommandLine.Option;
 
-/** The options that say how records are sent, for every command that sends some. */
+/** The producer options shared by all commands that send records. */
 public final class ProducerOptions {
 
   @Option(
@@ -22,7 +22,10 @@ public final class ProducerOptions {
       description = "none, gzip, snappy, lz4 or zstd. Default: ${DEFAULT-VALUE}.")
   private String compression = "none";
 
-  /** As settings of a producer. Idempotence needs acks=all, so anything less turns it off. */
+  /**
+   * Returns the options as producer settings. Idempotence is enabled only with acks=all, which it
+   * requires.
+   */
   public Map<String, String> settings() {
     Map<String, String> settings = new LinkedHashMap<>();
     settings.put(ProducerConfig.ACKS_CONFIG, acks);

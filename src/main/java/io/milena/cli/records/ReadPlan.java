@@ -18,18 +18,22 @@ import org.apache.kafka.common.PartitionInfo;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 
-/** Which partitions a command reads, and whether it has read them to where they ended. */
+/**
+ * Selects the partitions that a command reads and determines whether it has reached their end
+ * offsets.
+ */
 public final class ReadPlan {
 
   private ReadPlan() {}
 
   /**
-   * The partitions of a topic, in order, each of them with a leader.
+   * Returns the partitions of a topic in order, after checking that each has a leader.
    *
-   * @param only those to read; empty for all
-   * @param hasOptionForOthers whether the command can be told to read only those that are led
-   * @throws UnknownTopicOrPartitionException when there is no such topic
-   * @throws CliException when it has no such partition, or nobody leads one of them
+   * @param only the partitions to read; empty for all
+   * @param hasOptionForOthers whether the command has an option to select only the partitions with
+   *     a leader
+   * @throws UnknownTopicOrPartitionException if the topic does not exist
+   * @throws CliException if a partition does not exist or has no leader
    */
   public static List<TopicPartition> partitions(
       Consumer<?, ?> consumer,
@@ -50,9 +54,10 @@ public final class ReadPlan {
   }
 
   /**
-   * What the client knows of partitions of a topic, whether they are led or not, in order.
+   * Returns the client's metadata for partitions of a topic in order, including those without a
+   * leader.
    *
-   * @param only those to read; empty for all
+   * @param only the partitions to read; empty for all
    */
   static List<PartitionInfo> partitionsOf(
       Consumer<?, ?> consumer, Connection connection, String topic, Collection<Integer> only) {
@@ -75,7 +80,9 @@ public final class ReadPlan {
         .toList();
   }
 
-  /** Whether the consumer's next record of each partition is at its end, or beyond. */
+  /**
+   * Returns whether the consumer's position has reached the given end offset in every partition.
+   */
   public static boolean isAtEnd(
       Consumer<?, ?> consumer, Map<TopicPartition, Long> ends, Duration timeout) {
     for (var end : ends.entrySet()) {
@@ -87,12 +94,13 @@ public final class ReadPlan {
   }
 
   /**
-   * Checks that an offset asked for by number is one that can be read from.
+   * Checks that an explicitly requested offset is in range.
    *
    * @param starts the first offset of each partition, inclusive
-   * @param ends the end of each partition, exclusive; reading from there waits for the next record
-   * @return a sentence for each partition that does not hold the offset, if others do
-   * @throws CliException when no partition holds it
+   * @param ends the end offset of each partition, exclusive; reading from it waits for the next
+   *     record
+   * @return a warning for each partition in which the offset is out of range
+   * @throws CliException if the offset is out of range in all partitions
    */
   static List<String> checkHeld(
       StartOffset.At start, Map<TopicPartition, Long> starts, Map<TopicPartition, Long> ends) {
@@ -112,10 +120,10 @@ public final class ReadPlan {
     return outside;
   }
 
-  /** What a partition holds, in words. */
+  /** Describes a partition's offset range for use in a message. */
   public static String held(long start, long end) {
     return start == end
-        ? "it is empty, the next record gets " + end
+        ? "it is empty and its next offset is " + end
         : "it holds %d to %d".formatted(start, end - 1);
   }
 }

@@ -11,14 +11,14 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.header.Header;
 import org.jspecify.annotations.Nullable;
 
-/** How one consumed record is written. Keys and values are written byte for byte. */
+/** An output format for consumed records. Keys and values are written byte for byte. */
 @FunctionalInterface
 interface RecordFormat {
 
-  /** Writes the record and what separates it from the next. */
+  /** Writes the record and its trailing separator. */
   void write(ConsumerRecord<byte[], byte[]> record, OutputStream out) throws IOException;
 
-  /** One line of JSON. */
+  /** Returns a format that writes one line of JSON per record. */
   static RecordFormat json() {
     return (record, out) -> {
       out.write(RecordJson.write(record));
@@ -27,13 +27,13 @@ interface RecordFormat {
   }
 
   /**
-   * A template: text with {@code %t} topic, {@code %p} partition, {@code %o} offset, {@code %T}
-   * timestamp in milliseconds, {@code %I} timestamp as ISO 8601, {@code %k} key, {@code %s} value,
-   * {@code %K} and {@code %S} their sizes in bytes (-1 for none), {@code %h} headers, {@code %%} a
-   * percent sign, and {@code \n}, {@code \t}, {@code \r}, {@code \0}, {@code \\}. The letters are
-   * those of kcat.
+   * Returns a format defined by a template, which may contain {@code %t} topic, {@code %p}
+   * partition, {@code %o} offset, {@code %T} timestamp in milliseconds, {@code %I} timestamp as ISO
+   * 8601, {@code %k} key, {@code %s} value, {@code %K} and {@code %S} their sizes in bytes (-1 for
+   * null), {@code %h} headers, {@code %%} a percent sign, and {@code \n}, {@code \t}, {@code \r},
+   * {@code \0}, {@code \\}. The letters follow kcat.
    *
-   * @param nullText what stands for a key or value that is not there
+   * @param nullText the text to write for a null key or value
    */
   static RecordFormat template(String template, String nullText) {
     byte[] none = utf8(nullText);
@@ -83,7 +83,7 @@ interface RecordFormat {
       case 'h' -> (record, out) -> writeHeaders(record, out, none);
       default ->
           throw CliException.usage(
-              "--format: '%" + letter + "' is none of %t %p %o %T %I %k %s %K %S %h %%");
+              "--format: '%" + letter + "' is not one of %t %p %o %T %I %k %s %K %S %h %%");
     };
   }
 
@@ -109,11 +109,11 @@ interface RecordFormat {
       case 'r' -> '\r';
       case '0' -> '\0';
       case '\\' -> '\\';
-      default -> throw CliException.usage("'\\" + letter + "' is none of \\n \\t \\r \\0 \\\\");
+      default -> throw CliException.usage("'\\" + letter + "' is not one of \\n \\t \\r \\0 \\\\");
     };
   }
 
-  /** Reads the escapes of a separator given on the command line. */
+  /** Resolves the escape sequences in a separator given on the command line. */
   static String unescape(String text) {
     StringBuilder plain = new StringBuilder();
     int at = 0;

@@ -18,19 +18,22 @@ import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A record as a line of JSON ({@link JsonRecord}), the same for {@code consume --output json} and
- * {@code produce --input json}, so that one can be piped into the other; and so can a stream of the
- * HTTP port.
+ * Converts between records and lines of JSON ({@link JsonRecord}). {@code consume --output json},
+ * {@code produce --input json} and the HTTP stream endpoint share this format, so their output can
+ * be piped into {@code produce}.
  */
 final class RecordJson {
 
-  /** What a stream says of its reader's place; before the first record in a line of its own. */
+  /**
+   * The field with an HTTP stream's read position. It is sent on its own line before the first
+   * record.
+   */
   private static final String POSITION = "position";
 
-  /** What a line says of where its record was: nothing for where it is copied to. */
+  /** The fields that describe a record's origin. They are ignored when the record is copied. */
   private static final Set<String> PLACE = Set.of("topic", "offset", "timestampType", POSITION);
 
-  /** The last line of a stream may say why it ends. */
+  /** The field in which the last line of an HTTP stream may report an error. */
   private static final String ERROR = "message";
 
   private RecordJson() {}
@@ -53,13 +56,13 @@ final class RecordJson {
   }
 
   /**
-   * Reads one line.
+   * Parses one line.
    *
-   * @param partition overrides the line's own partition; null leaves it to the line
-   * @param isByKey whether the line's own partition is of no account either
-   * @return null for a line that has none, as streams send them while nothing comes
-   * @throws InputException where the line is no record, or says more than one
-   * @throws CliException where it is the error that a stream ended with
+   * @param partition overrides the line's partition; null to use the line's
+   * @param isByKey whether to ignore the line's partition
+   * @return the record, or null for a blank or position-only line, which idle streams send
+   * @throws InputException if the line is not a record or has additional content
+   * @throws CliException if the line is the error that ended a stream
    */
   static @Nullable ProducerRecord<byte[], byte[]> read(
       byte[] line, String topic, @Nullable Integer partition, boolean isByKey) {
@@ -80,7 +83,7 @@ final class RecordJson {
       return null;
     }
     if (!fields.names.contains("value") && !fields.names.contains("valueBase64")) {
-      throw new InputException("no \"value\" (a tombstone says \"value\":null)");
+      throw new InputException("no \"value\" (for a tombstone, specify \"value\":null)");
     }
     return new ProducerRecord<>(
         topic,
@@ -100,7 +103,7 @@ final class RecordJson {
     return true;
   }
 
-  /** The fields of a line. */
+  /** Collects the field names of a line and handles the fields that are specific to streams. */
   private static final class Fields implements JsonRecord.OwnField {
 
     private final Set<String> names = new HashSet<>();

@@ -27,14 +27,14 @@ import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Turns keys and values into text by the chosen deserializers. Data that they cannot decode stays
- * as it is. Each schema is fetched from the registry once.
+ * Converts keys and values to text with the selected deserializers. Data that cannot be decoded is
+ * left unchanged. Each schema is fetched from the registry once.
  */
 public final class Decoding implements UnaryOperator<ConsumerRecord<byte[], byte[]>> {
 
   /**
-   * Binary numbers begin with a zero, too: after so many schemas that there are not, no more are
-   * asked for.
+   * The number of failed schema lookups after which lookups stop. Binary numbers often begin with a
+   * zero byte, which makes them look like Confluent's wire format.
    */
   private static final int MISSES_MAX = 20;
 
@@ -44,7 +44,9 @@ public final class Decoding implements UnaryOperator<ConsumerRecord<byte[], byte
   private final Part values;
 
   /**
-   * @param warnings told of the first key and the first value that cannot be decoded
+   * Creates a decoding that detects the formats automatically.
+   *
+   * @param warnings notified of the first key and the first value that cannot be decoded
    */
   public Decoding(Connection connection, String topic, Consumer<String> warnings) {
     this(connection, topic, DataFormat.AUTO, DataFormat.AUTO, warnings);
@@ -146,7 +148,7 @@ public final class Decoding implements UnaryOperator<ConsumerRecord<byte[], byte
           if (plain == null || plain == DataFormat.SCHEMA) {
             warnOnce(
                 "undecoded",
-                "that seems to be of schema %s is printed as it is (%s); --raw tries none"
+                "that appears to use schema %s is printed undecoded (%s); --raw disables decoding"
                     .formatted(envelope.schema(), failure.getMessage()));
           }
         }
@@ -163,7 +165,7 @@ public final class Decoding implements UnaryOperator<ConsumerRecord<byte[], byte
       try {
         return new Decoded(plain.deserialize(data), plain);
       } catch (InputException mismatch) {
-        warnOnce("undecoded", "is printed as it is: " + mismatch.getMessage());
+        warnOnce("undecoded", "is printed undecoded: " + mismatch.getMessage());
         return null;
       }
     }

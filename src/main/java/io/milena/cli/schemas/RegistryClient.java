@@ -19,11 +19,13 @@ import java.util.OptionalInt;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** The schema registry of the cluster, at whichever of the nodes that were named answers. */
+/** A client for the cluster's schema registry. It uses the first bootstrap node that responds. */
 record RegistryClient(Connection connection, String topic) {
 
   /**
-   * @throws CliException when no node answers, or the schema is not to be had
+   * Looks up or registers a schema.
+   *
+   * @throws CliException if no node responds or the registry rejects the request
    */
   SchemaApi.Answer ask(SchemaChoice choice, @Nullable UUID guid) {
     List<String> reasons = new ArrayList<>();
@@ -45,11 +47,13 @@ record RegistryClient(Connection connection, String topic) {
     }
     throw new CliException(
         ExitCode.UNREACHABLE,
-        "no node of Milena's answers for the schema registry: " + String.join("; ", reasons));
+        "no Milena node responded to the schema registry request: " + String.join("; ", reasons));
   }
 
   /**
-   * @throws InvalidPayloadException when the schema cannot be used
+   * Returns the codec for a schema.
+   *
+   * @throws InvalidPayloadException if the schema cannot be used
    */
   static Codec codec(SchemaApi.Answer schema) {
     try {

@@ -26,7 +26,9 @@ import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options by which {@code produce} writes JSON as Confluent's serializers would. */
+/**
+ * The options with which {@code produce} serializes JSON input as Confluent's serializers would.
+ */
 public final class SchemaOptions {
 
   private static final Map<String, String> TYPES =
@@ -36,11 +38,11 @@ public final class SchemaOptions {
       names = "--schema",
       paramLabel = "SCHEMA",
       description =
-          "Values are JSON, to be written by this schema: a file (.avsc, .proto, .json), which is"
-              + " registered; an id; or 'latest' of the subject.")
+          "Serialize JSON values with this schema: a file (.avsc, .proto, .json) to register, a"
+              + " schema id, or 'latest' for the subject's latest version.")
   private @Nullable String valueSchema;
 
-  @Option(names = "--key-schema", paramLabel = "SCHEMA", description = "The same for keys.")
+  @Option(names = "--key-schema", paramLabel = "SCHEMA", description = "Like --schema, for keys.")
   private @Nullable String keySchema;
 
   @Option(
@@ -51,42 +53,45 @@ public final class SchemaOptions {
               + " or uuid. Default: string.")
   private @Nullable DataFormat valueFormat;
 
-  @Option(names = "--key-serializer", paramLabel = "FORMAT", description = "The same for keys.")
+  @Option(
+      names = "--key-serializer",
+      paramLabel = "FORMAT",
+      description = "Like --value-serializer, for keys.")
   private @Nullable DataFormat keyFormat;
 
   @Option(
       names = "--reference",
       paramLabel = "NAME",
       description =
-          "A file that --schema refers to, by its path from there, which is its subject, too."
-              + " Repeatable: each after those that it needs.")
+          "A file that --schema references. Its path, relative to the schema file, is also its"
+              + " subject. Repeatable; list each file after its dependencies.")
   private List<String> references = List.of();
 
   @Option(
       names = "--message",
       paramLabel = "NAME",
-      description = "Which message of a Protobuf --schema values are. Default: its first.")
+      description = "The message type of the values in a Protobuf --schema. Default: the first.")
   private @Nullable String message;
 
   @Option(
       names = "--subject-strategy",
       paramLabel = "NAME",
       description =
-          "What the subject of --schema is named after: ${COMPLETION-CANDIDATES}. Default: the"
-              + " topic, as in orders-value.")
+          "The subject name strategy for --schema: ${COMPLETION-CANDIDATES}. Default: the topic"
+              + " name, as in orders-value.")
   private SubjectStrategy strategy = SubjectStrategy.TOPIC_NAME;
 
   /**
    * Registers or fetches the schemas.
    *
    * @param warnings notified if the topic has a schema that the values are not encoded with
-   * @return turns records of JSON into what is sent; throws a {@link CliException} for those that
-   *     do not go with their schema
+   * @return a function that serializes JSON records and throws a {@link CliException} if one does
+   *     not match its schema
    */
   public UnaryOperator<ProducerRecord<byte[], byte[]>> encoder(
       Connection connection, String topic, Consumer<String> warnings) {
     if (valueSchema == null && (message != null || !references.isEmpty())) {
-      throw CliException.usage("--message and --reference are for --schema");
+      throw CliException.usage("--message and --reference require --schema");
     }
     RegistryClient registry = new RegistryClient(connection, topic);
     if (valueSchema == null && valueFormat == null) {
@@ -159,7 +164,7 @@ public final class SchemaOptions {
       return Envelope.write(id, codec, ByteBuffer.wrap(json));
     } catch (InvalidPayloadException wrong) {
       throw CliException.usage(
-          "the %s does not go with schema %d: %s".formatted(part, id, wrong.getMessage()));
+          "the %s does not match schema %d: %s".formatted(part, id, wrong.getMessage()));
     }
   }
 
@@ -179,8 +184,7 @@ public final class SchemaOptions {
     String type = TYPES.get(name.substring(name.lastIndexOf('.') + 1));
     if (type == null) {
       throw CliException.usage(
-          name
-              + " is no schema: name a file that ends in .avsc, .proto or .json, an id, or latest");
+          name + " is not a schema: specify a .avsc, .proto or .json file, a schema id, or latest");
     }
     try {
       return new SchemaContent(type, Files.readString(file), referred, null, null);

@@ -1,4 +1,4 @@
-/** Keys and values by their schemas, for {@code produce} and {@code consume}. */
+/** Schema-based serialization of keys and values for {@code produce} and {@code consume}. */
 @NullMarked
 package io.milena.cli.schemas;
 

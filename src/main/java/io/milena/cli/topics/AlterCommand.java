@@ -34,11 +34,11 @@ import picocli.CommandLine.Parameters;
       "  bin/milena topics alter orders --delete-config retention.ms",
       "  bin/milena topics alter orders --partitions 12",
       "",
-      "More partitions move keys: records of one key are in order only within a partition."
+      "Adding partitions remaps keys. Records are ordered only within a partition."
     })
 final class AlterCommand implements Callable<Integer> {
 
-  @Parameters(paramLabel = "TOPIC", description = "The name.")
+  @Parameters(paramLabel = "TOPIC", description = "The topic name.")
   private String topic = "";
 
   @Option(
@@ -50,13 +50,13 @@ final class AlterCommand implements Callable<Integer> {
   @Option(
       names = "--delete-config",
       paramLabel = "KEY",
-      description = "Set a configuration back to its default. Repeatable.")
+      description = "Reset a configuration to its default. Repeatable.")
   private List<String> deletedConfigs = new ArrayList<>();
 
   @Option(
       names = {"-p", "--partitions"},
       paramLabel = "N",
-      description = "Grow to this many partitions.")
+      description = "Increase the partition count to N.")
   private @Nullable Integer partitions;
 
   @Mixin private Connection connection = new Connection();
@@ -73,7 +73,7 @@ final class AlterCommand implements Callable<Integer> {
         operations.add(new AlterConfigOp(new ConfigEntry(key, ""), AlterConfigOp.OpType.DELETE)));
     if (operations.isEmpty() && partitions == null) {
       throw CliException.usage(
-          "nothing to change: give --config KEY=VALUE, --delete-config KEY or --partitions N");
+          "nothing to change: specify --config KEY=VALUE, --delete-config KEY or --partitions N");
     }
     try (Admin admin = connection.admin()) {
       if (!operations.isEmpty()) {

@@ -22,7 +22,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Creates one or more topics alike. */
+/** Creates one or more topics with the same settings. */
 @Command(
     name = "create",
     mixinStandardHelpOptions = true,
@@ -36,33 +36,32 @@ import picocli.CommandLine.Parameters;
     })
 final class CreateCommand implements Callable<Integer> {
 
-  @Parameters(arity = "1..*", paramLabel = "TOPIC", description = "The names.")
+  @Parameters(arity = "1..*", paramLabel = "TOPIC", description = "The topic names.")
   private List<String> topics = List.of();
 
   @Option(
       names = {"-p", "--partitions"},
       paramLabel = "N",
-      description = "How many partitions. Default: num.partitions of the cluster.")
+      description = "Number of partitions. Default: the cluster's num.partitions.")
   private @Nullable Integer partitions;
 
   @Option(
       names = {"-r", "--replication-factor"},
       paramLabel = "N",
-      description = "On how many nodes. Default: default.replication.factor of the cluster.")
+      description = "Number of replicas. Default: the cluster's default.replication.factor.")
   private @Nullable Short replicationFactor;
 
   @Option(
       names = {"-c", "--config"},
       paramLabel = "KEY=VALUE",
       description =
-          "A topic configuration under Kafka's name; *.ms values may have units, such as 3d."
-              + " Repeatable.")
+          "A Kafka topic configuration; *.ms values may have units, such as 3d." + " Repeatable.")
   private Map<String, String> configs = new LinkedHashMap<>();
 
-  @Option(names = "--if-not-exists", description = "Leave a topic that exists as it is.")
+  @Option(names = "--if-not-exists", description = "Do not fail if a topic already exists.")
   private boolean isExistingAccepted;
 
-  @Option(names = "--dry-run", description = "Let the cluster check, but create nothing.")
+  @Option(names = "--dry-run", description = "Validate the request without creating anything.")
   private boolean isDryRun;
 
   @Mixin private Connection connection = new Connection();

@@ -20,15 +20,15 @@ import picocli.CommandLine.Parameters;
     name = "delete",
     mixinStandardHelpOptions = true,
     sortOptions = false,
-    description = "Delete topics and all their records. There is no way back.",
+    description = "Delete topics and all their records. This cannot be undone.",
     footerHeading = "%nExamples:%n",
     footer = {"  bin/milena topics delete orders", "  bin/milena topics delete a b c --if-exists"})
 final class DeleteCommand implements Callable<Integer> {
 
-  @Parameters(arity = "1..*", paramLabel = "TOPIC", description = "The names.")
+  @Parameters(arity = "1..*", paramLabel = "TOPIC", description = "The topic names.")
   private List<String> topics = List.of();
 
-  @Option(names = "--if-exists", description = "Accept that a topic is not there.")
+  @Option(names = "--if-exists", description = "Do not fail if a topic does not exist.")
   private boolean isMissingAccepted;
 
   @Mixin private Connection connection = new Connection();

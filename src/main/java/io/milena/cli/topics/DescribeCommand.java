@@ -42,10 +42,12 @@ import picocli.CommandLine.Parameters;
     })
 final class DescribeCommand implements Callable<Integer> {
 
-  @Parameters(arity = "1..*", paramLabel = "TOPIC", description = "The names.")
+  @Parameters(arity = "1..*", paramLabel = "TOPIC", description = "The topic names.")
   private List<String> topics = List.of();
 
-  @Option(names = "--all-configs", description = "Also the configurations left at their default.")
+  @Option(
+      names = "--all-configs",
+      description = "Include configurations that have their default value.")
   private boolean isDefaultShown;
 
   @Mixin private Connection connection = new Connection();
@@ -142,7 +144,7 @@ final class DescribeCommand implements Callable<Integer> {
     return entry.source() == ConfigEntry.ConfigSource.DYNAMIC_TOPIC_CONFIG ? "" : " (default)";
   }
 
-  /** The partitions that have a leader to ask. */
+  /** Returns the partitions that have a leader. */
   private static List<TopicPartition> led(TopicDescription topic) {
     return topic.partitions().stream()
         .filter(DescribeCommand::hasLeader)

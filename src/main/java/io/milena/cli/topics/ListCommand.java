@@ -23,10 +23,10 @@ import picocli.CommandLine.Option;
     footer = {"  bin/milena topics list", "  bin/milena topics list --internal --output json"})
 final class ListCommand implements Callable<Integer> {
 
-  @Option(names = "--internal", description = "Also the topics the cluster keeps for itself.")
+  @Option(names = "--internal", description = "Include internal topics.")
   private boolean isInternalListed;
 
-  @Option(names = "--names", description = "Only the names, one a line.")
+  @Option(names = "--names", description = "Print only the names, one per line.")
   private boolean isNamesOnly;
 
   @Mixin private Connection connection = new Connection();
@@ -65,7 +65,7 @@ final class ListCommand implements Callable<Integer> {
                 .put("internal", topic.isInternal());
           });
       if (table.isEmpty() && !output.isJson()) {
-        output.remark("no topics yet: make one with 'bin/milena topics create NAME'");
+        output.remark("no topics yet: create one with 'bin/milena topics create NAME'");
       } else {
         output.either(table, report);
       }

@@ -2,7 +2,7 @@ package io.milena.cli.topics;
 
 import picocli.CommandLine.Command;
 
-/** The family of commands about topics. */
+/** The parent of the {@code topics} subcommands. */
 @Command(
     name = "topics",
     mixinStandardHelpOptions = true,

@@ -15,14 +15,14 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Ends a transaction that hangs in a partition. */
+/** Aborts a hanging transaction in a partition. */
 @Command(
     name = "abort",
     mixinStandardHelpOptions = true,
     sortOptions = false,
     description =
-        "Abort a transaction that hangs in a partition. One that its coordinator knows of is left"
-            + " alone: it ends by itself, at its producer's timeout at the latest.",
+        "Abort a hanging transaction in a partition. A transaction that its coordinator knows is"
+            + " not aborted, because it ends by its timeout at the latest.",
     footerHeading = "%nExamples:%n",
     footer = {"  bin/milena transactions abort orders 3 --producer 4711"})
 final class AbortCommand implements Callable<Integer> {
@@ -37,7 +37,7 @@ final class AbortCommand implements Callable<Integer> {
       names = "--producer",
       required = true,
       paramLabel = "ID",
-      description = "The producer's id, as find-hanging shows it.")
+      description = "The producer ID, as shown by find-hanging.")
   private long producerId;
 
   @Mixin private Connection connection = new Connection();
@@ -67,7 +67,7 @@ final class AbortCommand implements Callable<Integer> {
                 + producerId
                 + " in "
                 + at
-                + " does not hang: it ends by itself, at its timeout at the latest");
+                + " is not hanging: it will end by its timeout at the latest");
       }
       var producer = open.getFirst().producer();
       Clients clients = Clients.ask(connection, admin);

@@ -11,9 +11,10 @@ import java.util.Map;
 import org.apache.kafka.clients.admin.Admin;
 
 /**
- * Who uses transactional ids. Stock Admin calls do not tell, but Milena's nodes do.
+ * The clients that use transactional IDs. The Admin API does not expose them, but Milena's nodes
+ * do.
  *
- * @param byProducer those that are known, by producer id
+ * @param byProducer the known clients, by producer ID
  */
 record Clients(Map<Long, ProducerReport.Client> byProducer) {
 
@@ -32,25 +33,25 @@ record Clients(Map<Long, ProducerReport.Client> byProducer) {
     return new Clients(known);
   }
 
-  /** The client's own name for itself, as a cell of a table. */
+  /** Returns the producer's client ID for a table cell, or "-" if it is unknown. */
   String id(long producerId) {
     ProducerReport.Client client = byProducer.get(producerId);
     return client == null || client.id().isEmpty() ? "-" : client.id();
   }
 
-  /** Where it connects from, as a cell of a table. */
+  /** Returns the producer's host for a table cell, or "-" if it is unknown. */
   String host(long producerId) {
     ProducerReport.Client client = byProducer.get(producerId);
     return client == null ? "-" : client.host();
   }
 
-  /** To follow the producer's id in a line; empty where nothing is known. */
+  /** Returns text to append after the producer ID, or an empty string if the client is unknown. */
   String clause(long producerId) {
     ProducerReport.Client client = byProducer.get(producerId);
     return client == null ? "" : ", " + client;
   }
 
-  /** Adds what is known, for scripts. */
+  /** Adds the client ID and host to a JSON report, if they are known. */
   ObjectNode put(long producerId, ObjectNode report) {
     ProducerReport.Client client = byProducer.get(producerId);
     return client == null ? report : report.put("client", client.id()).put("host", client.host());

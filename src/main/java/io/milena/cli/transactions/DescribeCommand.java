@@ -18,7 +18,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** Shows what transactional ids are doing. */
+/** Shows the state of transactional IDs. */
 @Command(
     name = "describe",
     mixinStandardHelpOptions = true,

@@ -12,15 +12,15 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** Finds transactions that nobody will end. */
+/** Finds hanging transactions, which no coordinator will ever complete. */
 @Command(
     name = "find-hanging",
     mixinStandardHelpOptions = true,
     sortOptions = false,
     description = {
-      "Find transactions that are open in a partition, but that no coordinator knows of: consumers"
-          + " with isolation.level=read_committed wait there for ever.",
-      "Clients that speak transaction.version 2 cannot leave any."
+      "Find transactions that are open in a partition but unknown to every coordinator. They block"
+          + " consumers with isolation.level=read_committed indefinitely.",
+      "Clients that use transaction.version 2 cannot cause them."
     },
     footerHeading = "%nExamples:%n",
     footer = {
@@ -29,7 +29,10 @@ import picocli.CommandLine.Parameters;
     })
 final class FindHangingCommand implements Callable<Integer> {
 
-  @Parameters(arity = "0..*", paramLabel = "TOPIC", description = "Where to look; default: all.")
+  @Parameters(
+      arity = "0..*",
+      paramLabel = "TOPIC",
+      description = "The topics to check. Default: all.")
   private List<String> topics = List.of();
 
   @Mixin private Connection connection = new Connection();
@@ -69,7 +72,7 @@ final class FindHangingCommand implements Callable<Integer> {
                 .put("last", last));
       }
       if (table.isEmpty() && !output.isJson()) {
-        output.remark("no transaction hangs; " + open.size() + " are open");
+        output.remark("no hanging transactions; " + open.size() + " are open");
       } else {
         output.either(table, report);
       }

@@ -19,8 +19,8 @@ import picocli.CommandLine.Mixin;
     mixinStandardHelpOptions = true,
     sortOptions = false,
     description = {
-      "List transactional ids and what they are doing.",
-      "CLIENT and HOST are of who used an id last, where its coordinator has heard them."
+      "List transactional ids and their state.",
+      "CLIENT and HOST identify the last client that used the id, if its coordinator knows it."
     },
     footerHeading = "%nExamples:%n",
     footer = {
@@ -59,7 +59,8 @@ final class ListCommand implements Callable<Integer> {
                 .put("state", each.state().toString()));
       }
       if (table.isEmpty() && !output.isJson()) {
-        output.remark("no transactional ids: a producer with a transactional.id makes one");
+        output.remark(
+            "no transactional ids: one is created when a producer with a transactional.id starts");
       } else {
         output.either(table, report);
       }

@@ -17,7 +17,7 @@ import org.apache.kafka.clients.admin.ProducerState;
 import org.apache.kafka.clients.admin.TransactionListing;
 import org.apache.kafka.common.TopicPartition;
 
-/** Transactions that are open in partitions, and whether anybody will end them. */
+/** Finds the open transactions of partitions and determines which of them are hanging. */
 final class OpenTransactions {
 
   /** A transaction that is open in a partition. */
@@ -30,7 +30,10 @@ final class OpenTransactions {
 
   private OpenTransactions() {}
 
-  /** Every partition of some topics, or of all: offsets of groups can hang, too. */
+  /**
+   * Returns all partitions of the given topics, or of all topics if none is given. That includes
+   * internal topics, because transactional offset commits can hang too.
+   */
   static List<TopicPartition> partitions(Admin admin, Collection<String> topics) {
     Collection<String> names =
         topics.isEmpty()
@@ -48,7 +51,7 @@ final class OpenTransactions {
     return partitions;
   }
 
-  /** The open transactions of some partitions, by topic and partition. */
+  /** Returns the open transactions of the partitions, sorted by topic and partition. */
   static List<Open> in(Admin admin, Collection<TopicPartition> partitions) {
     List<Open> open = new ArrayList<>();
     Failures.await(admin.describeProducers(partitions).all(), "describe producers")
@@ -61,8 +64,8 @@ final class OpenTransactions {
   }
 
   /**
-   * Those of which no coordinator knows: nobody will ever end them. They are what producers of old
-   * could leave behind (KIP-664).
+   * Returns the transactions that no coordinator knows and that will therefore never complete.
+   * Older producers could leave these behind (KIP-664).
    */
   static List<Open> hanging(Admin admin, List<Open> open) {
     Set<Long> producers = new HashSet<>();
@@ -94,7 +97,7 @@ final class OpenTransactions {
                     .getOrDefault(each.producer().producerId(), Set.of())
                     .contains(each.partition()))
             .toList();
-    // Some may have ended since the partitions were asked.
+    // Some transactions may have completed since the partitions were queried.
     Set<Object> stillOpen = new HashSet<>();
     in(admin, unknown.stream().map(Open::partition).distinct().toList())
         .forEach(each -> stillOpen.add(each.identity()));

@@ -2,11 +2,11 @@ package io.milena.cli.transactions;
 
 import picocli.CommandLine.Command;
 
-/** The family of commands about transactions. */
+/** The parent of the {@code transactions} subcommands. */
 @Command(
     name = "transactions",
     mixinStandardHelpOptions = true,
-    description = "List and describe transactions; find and end those that hang.",
+    description = "List and describe transactions, and find and abort hanging ones.",
     synopsisSubcommandLabel = "COMMAND",
     subcommands = {
       ListCommand.class,

@@ -16,15 +16,15 @@ import picocli.CommandLine.Parameters;
     name = "create",
     mixinStandardHelpOptions = true,
     sortOptions = false,
-    description = "Create a user, who may do nothing until 'acls add' says so.",
+    description = "Create a user. Grant it permissions with 'acls add'.",
     footerHeading = "%nExamples:%n",
     footer = {
-      "  bin/milena users create ana                  # asks for the password",
+      "  bin/milena users create ana                  # prompts for the password",
       "  bin/milena users create ana --password-file ana.txt"
     })
 final class CreateCommand implements Callable<Integer> {
 
-  @Parameters(paramLabel = "USER", description = "The name.")
+  @Parameters(paramLabel = "USER", description = "The user name.")
   private String user = "";
 
   @Mixin private NewPassword password = new NewPassword();
@@ -39,7 +39,7 @@ final class CreateCommand implements Callable<Integer> {
       if (Users.all(admin).containsKey(user)) {
         throw new CliException(
             ExitCode.CONFLICT,
-            "user '%s' exists already: 'bin/milena users password %s' changes the password"
+            "user '%s' already exists: use 'bin/milena users password %s' to change the password"
                 .formatted(user, user));
       }
       password.set(admin, user, output);

@@ -21,15 +21,17 @@ import picocli.CommandLine.Parameters;
     name = "delete",
     mixinStandardHelpOptions = true,
     sortOptions = false,
-    description = "Delete users. Their rules stay, for whoever has the name next: see 'acls list'.",
+    description =
+        "Delete users. Their ACLs remain and apply to a new user of the same name: see 'acls"
+            + " list'.",
     footerHeading = "%nExamples:%n",
     footer = {"  bin/milena users delete ana"})
 final class DeleteCommand implements Callable<Integer> {
 
-  @Parameters(arity = "1..*", paramLabel = "USER", description = "The names.")
+  @Parameters(arity = "1..*", paramLabel = "USER", description = "The user names.")
   private List<String> users = List.of();
 
-  @Option(names = "--if-exists", description = "Accept that a user is not there.")
+  @Option(names = "--if-exists", description = "Do not fail if a user does not exist.")
   private boolean isMissingAccepted;
 
   @Mixin private Connection connection = new Connection();

@@ -16,7 +16,7 @@ import picocli.CommandLine.Mixin;
     name = "list",
     mixinStandardHelpOptions = true,
     sortOptions = false,
-    description = "List the users, and the mechanisms by which they can log in.",
+    description = "List users and their SASL mechanisms.",
     footerHeading = "%nExamples:%n",
     footer = {"  bin/milena users list"})
 final class ListCommand implements Callable<Integer> {
@@ -40,7 +40,7 @@ final class ListCommand implements Callable<Integer> {
             report.addObject().put("user", name).put("mechanisms", mechanisms);
           });
       if (table.isEmpty() && !output.isJson()) {
-        output.remark("no users: 'bin/milena users create' makes one");
+        output.remark("no users: create one with 'bin/milena users create'");
       } else {
         output.either(table, report);
       }

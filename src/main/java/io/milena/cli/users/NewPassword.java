@@ -21,23 +21,24 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /**
- * Where a new password comes from. Never from the command line, which others on the machine see.
+ * Reads a new password from a file, a prompt or standard input. It is never taken from the command
+ * line, which other local users can see.
  */
 final class NewPassword {
 
   private static final int ITERATIONS = 4096;
 
-  /** Of fewer characters one is warned, as NIST SP 800-63B refuses them. */
+  /** Shorter passwords cause a warning. This is the minimum length in NIST SP 800-63B. */
   private static final int SHORT = 8;
 
   @Option(
       names = "--password-file",
       paramLabel = "FILE",
       description =
-          "Its first line is the password. Default: asked for, or the first line of the input.")
+          "File whose first line is the password. Default: prompt, or read standard input.")
   private @Nullable Path file;
 
-  /** Gives a user the password. */
+  /** Reads the password and sets it for the user. */
   void set(Admin admin, String user, Output output) {
     String password = read(user);
     if (password.isEmpty()) {
@@ -45,7 +46,7 @@ final class NewPassword {
     }
     if (password.length() < SHORT) {
       output.warning(
-          "the password has less than %d characters: it is easily guessed".formatted(SHORT));
+          "the password has fewer than %d characters and is easy to guess".formatted(SHORT));
     }
     Stream<UserScramCredentialAlteration> alterations =
         ScramPasswords.MECHANISMS.stream()
@@ -57,7 +58,7 @@ final class NewPassword {
         "set the password of user '" + user + "'");
   }
 
-  @SuppressWarnings("SystemConsoleNull") // It is, unless the JDK's own terminal support is there.
+  @SuppressWarnings("SystemConsoleNull") // The console is null without the JDK's terminal support.
   private String read(String user) {
     Console console = System.console();
     try {
@@ -73,9 +74,9 @@ final class NewPassword {
     } catch (IOException failure) {
       throw Failures.failed("read the password", failure);
     }
-    char[] password = console.readPassword("Password of %s: ", user);
-    if (!Arrays.equals(password, console.readPassword("Again: "))) {
-      throw CliException.usage("the two are not the same");
+    char[] password = console.readPassword("Password for %s: ", user);
+    if (!Arrays.equals(password, console.readPassword("Confirm password: "))) {
+      throw CliException.usage("the passwords do not match");
     }
     return password == null ? "" : new String(password);
   }

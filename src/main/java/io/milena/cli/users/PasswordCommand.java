@@ -14,12 +14,12 @@ import picocli.CommandLine.Parameters;
     name = "password",
     mixinStandardHelpOptions = true,
     sortOptions = false,
-    description = "Change a user's password. Connections that have logged in go on.",
+    description = "Change a user's password. Authenticated connections stay open.",
     footerHeading = "%nExamples:%n",
     footer = {"  bin/milena users password ana"})
 final class PasswordCommand implements Callable<Integer> {
 
-  @Parameters(paramLabel = "USER", description = "The name.")
+  @Parameters(paramLabel = "USER", description = "The user name.")
   private String user = "";
 
   @Mixin private NewPassword password = new NewPassword();

@@ -8,10 +8,10 @@ import java.util.regex.Pattern;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.UserScramCredentialsDescription;
 
-/** The users that a cluster has. */
+/** Looks up SCRAM users and validates user names. */
 final class Users {
 
-  /** Blanks at an end; control and format characters anywhere. */
+  /** Matches leading or trailing spaces, and control or format characters anywhere. */
   private static final Pattern UNCLEAR = Pattern.compile("^\\p{Z}|\\p{Z}$|[\\p{Cc}\\p{Cf}]");
 
   private Users() {}
@@ -21,20 +21,20 @@ final class Users {
   }
 
   /**
-   * Refuses a name for a new user that looks like another's.
+   * Rejects a new user name that could be mistaken for another because of invisible characters.
    *
-   * @throws CliException with the reason
+   * @throws CliException if the name is rejected
    */
   static void requireClear(String name) {
     if (UNCLEAR.matcher(name).find()) {
       throw CliException.usage(
-          "user name '%s' begins or ends with a blank, or has characters in it that nobody sees: leave them out"
+          "user name '%s' has leading or trailing spaces or invisible characters: remove them"
               .formatted(name));
     }
   }
 
   /**
-   * One of them.
+   * Returns the description of a user's credentials.
    *
    * @throws CliException if there is no such user
    */
@@ -43,7 +43,7 @@ final class Users {
     if (found == null) {
       throw new CliException(
           ExitCode.NOT_FOUND,
-          "user '%s' does not exist: 'bin/milena users list' shows who does".formatted(user));
+          "user '%s' does not exist: see 'bin/milena users list'".formatted(user));
     }
     return found;
   }

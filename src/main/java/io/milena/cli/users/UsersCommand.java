@@ -2,7 +2,7 @@ package io.milena.cli.users;
 
 import picocli.CommandLine.Command;
 
-/** The family of commands about users. */
+/** The parent of the {@code users} subcommands. */
 @Command(
     name = "users",
     mixinStandardHelpOptions = true,
@@ -16,7 +16,7 @@ import picocli.CommandLine.Command;
     },
     footerHeading = "%nExamples:%n",
     footer = {
-      "  bin/milena users create ana                  # asks for the password",
+      "  bin/milena users create ana                  # prompts for the password",
       "  bin/milena users password ana < password.txt",
       "  bin/milena users delete ana"
     })

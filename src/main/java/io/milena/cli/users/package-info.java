@@ -1,4 +1,4 @@
-/** {@code milena users}: who can log in with a password. */
+/** {@code milena users}: manages SCRAM users and their passwords. */
 @NullMarked
 package io.milena.cli.users;
 

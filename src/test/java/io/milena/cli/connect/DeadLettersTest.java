@@ -33,7 +33,7 @@ class DeadLettersTest {
           DeadLetters second = new DeadLetters(workers, status)) {
         first.takeOut(_ -> true, _ -> true);
         assertThatThrownBy(() -> second.takeOut(_ -> true, _ -> true))
-            .hasMessageContaining("taken out meanwhile");
+            .hasMessageContaining("removed concurrently");
       }
     }
   }

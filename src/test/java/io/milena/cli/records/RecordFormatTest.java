@@ -96,16 +96,16 @@ class RecordFormatTest {
       delimiter = '|',
       value = {
         "{                                    | not JSON",
-        "7                                    | no JSON object",
+        "7                                    | not a JSON object",
         "{'key':'k'}                          | tombstone",
         "{'value':1,'partition':'x'}          | partition",
         "{'valueBase64':'*'}                  | Base64",
-        "{'value':'a'}{'value':'b'}           | more behind",
+        "{'value':'a'}{'value':'b'}           | content after",
         "{'value':'a'} xyz                    | not JSON",
         "{'value':'a'},                       | not JSON",
         "{'value':'a','vlaue':'b'}            | vlaue",
-        "{'value':'a','value':'b'}            | two fields value",
-        "{'value':'a','valueBase64':'Yg=='}   | two fields value",
+        "{'value':'a','value':'b'}            | duplicate field value",
+        "{'value':'a','valueBase64':'Yg=='}   | duplicate field value",
         "{'value':'a','headers':{'t\\ud83d':1}} | surrogate",
       })
   void jsonThatIsNoRecordIsRefusedWithTheReason(String line, String reason) {

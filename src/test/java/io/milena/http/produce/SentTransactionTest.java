@@ -59,13 +59,13 @@ class SentTransactionTest {
       value = {
         "[]                                              | a JSON object such as",
         "{\"records\": [{\"topic\": \"a\"}             | the body is not JSON",
-        "{\"records\": [{\"topic\": \"a\"}]} {}        | more behind the JSON object",
+        "{\"records\": [{\"topic\": \"a\"}]} {}        | content after the JSON object",
         "{\"records\": {\"topic\": \"a\"}}             | records must be a list",
         "{\"records\": []}                               | there is nothing to write",
         "{}                                              | there is nothing to write",
         "{\"record\": []}                                | Unrecognized field: record",
-        "{\"records\": [], \"records\": []}            | two fields records",
-        "{\"records\": [{\"topic\": \"a\"}, 1]}        | records[1]: it is no JSON object",
+        "{\"records\": [], \"records\": []}            | duplicate field records",
+        "{\"records\": [{\"topic\": \"a\"}, 1]}        | records[1]: it is not a JSON object",
         "{\"records\": [{\"value\": \"a\"}]}           | records[0] has no topic",
         "{\"records\": [{\"topic\": 1}]}               | records[0]: topic must be a string",
         "{\"records\": [{\"topic\": \"a\", \"offset\": 1}]} | records[0]: Unrecognized field:"

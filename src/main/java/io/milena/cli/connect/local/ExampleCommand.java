@@ -10,11 +10,11 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** Prints a pipeline to begin with. */
+/** Prints an example pipeline file. */
 @Command(
     name = "example",
     mixinStandardHelpOptions = true,
-    description = "Print a pipeline to begin with.",
+    description = "Print an example pipeline file.",
     footerHeading = "%nExamples:%n",
     footer = "  bin/milena connect example debezium-postgres > pipelines/shop.properties")
 public final class ExampleCommand implements Callable<Integer> {

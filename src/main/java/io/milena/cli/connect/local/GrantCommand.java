@@ -38,14 +38,17 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** Gives a worker a user of its own, and the rights that it and its pipelines need. */
+/**
+ * Creates a user for a worker group and grants it the permissions that the workers and their
+ * pipelines need.
+ */
 @Command(
     name = "grant",
     mixinStandardHelpOptions = true,
     sortOptions = false,
     description = {
-      "In a secured cluster: give the worker a user, and just the rights that it needs.",
-      "The user has the name of the group. Run it again for new pipelines; it takes no right away."
+      "In a secured cluster, create a user for the worker with only the permissions it needs.",
+      "The user is named after the group. Run this again for new pipelines; it never removes ACLs."
     },
     footerHeading = "%nExamples:%n",
     footer = {"  bin/milena connect grant pipelines", "  bin/milena connect start --dir pipelines"})
@@ -57,7 +60,7 @@ public final class GrantCommand implements Callable<Integer> {
   @Parameters(
       paramLabel = "FILE|DIR",
       arity = "0..*",
-      description = "The pipelines that it is to run.")
+      description = "The pipelines that the worker will run.")
   private List<Path> paths = new ArrayList<>();
 
   @Mixin private LocalWorker worker = new LocalWorker();
@@ -72,7 +75,7 @@ public final class GrantCommand implements Callable<Integer> {
     try (Admin admin = connection.admin()) {
       if (!connection.given().getOrDefault("security.protocol", "").startsWith("SASL")) {
         throw CliException.usage(
-            "nobody logs in by password at %s: a worker needs no user there"
+            "the connection to %s does not use SASL authentication, so a worker needs no user"
                 .formatted(connection.bootstrap()));
       }
       if (!Failures.await(admin.describeUserScramCredentials().users(), "list the users")
@@ -80,7 +83,7 @@ public final class GrantCommand implements Callable<Integer> {
         create(admin, user);
       } else if (!Files.exists(worker.directory().login())) {
         output.warning(
-            "user '%s' exists already: start a worker here with --config and the login.properties of the first"
+            "user '%s' already exists: start this worker with --config and the first worker's login.properties"
                 .formatted(user));
       }
       List<AclBinding> rules =
@@ -94,7 +97,7 @@ public final class GrantCommand implements Callable<Integer> {
                                   "User:" + user, "*", operation, AclPermissionType.ALLOW))))
               .distinct()
               .toList();
-      Failures.await(admin.createAcls(rules).all(), "give user '" + user + "' its rights");
+      Failures.await(admin.createAcls(rules).all(), "grant user '" + user + "' its permissions");
     }
     print(needs);
     return ExitCode.OK;
@@ -116,7 +119,7 @@ public final class GrantCommand implements Callable<Integer> {
         if (own.stream().anyMatch(need -> need.resource().name().matches("\\*|.*\\$\\{.*"))) {
           throw CliException.usage(
               file.fileName()
-                  + ": write out the names of topics and groups, or give the rights by 'bin/milena"
+                  + ": use literal topic and group names, or grant the permissions with 'bin/milena"
                   + " acls add'");
         }
         if (own.stream()
@@ -124,8 +127,8 @@ public final class GrantCommand implements Callable<Integer> {
                 need -> need.setting().matches("(kafka\\.)?topic.*|source\\.cluster\\.alias"))) {
           output.warning(
               file.fileName()
-                  + " does not tell which topics it uses: give the rights on them by 'bin/milena"
-                  + " acls add'");
+                  + " does not specify which topics it uses: grant the permissions on them with"
+                  + " 'bin/milena acls add'");
         }
         needs.addAll(own);
       }
@@ -136,7 +139,7 @@ public final class GrantCommand implements Callable<Integer> {
   private void create(Admin admin, String user) throws IOException {
     String password = UUID.randomUUID().toString();
     Map<String, String> login = new HashMap<>(connection.given());
-    // Whom to trust, and nothing of who the caller is.
+    // Keep the protocol and trust settings, and drop the caller's credentials.
     login
         .keySet()
         .removeIf(
@@ -156,9 +159,9 @@ public final class GrantCommand implements Callable<Integer> {
     worker.write(
         worker.directory().login(),
         login,
-        "How the workers of this group log in: keep it to yourself");
+        "Credentials of this group's workers. Keep this file secret.");
     output.remark(
-        "created user '%s'; the worker finds its login in %s"
+        "created user '%s'; the worker reads its credentials from %s"
             .formatted(user, worker.directory().login()));
   }
 

@@ -3,7 +3,7 @@ package io.milena.cli.connect.local;
 import io.milena.pipeline.WorkerGroup;
 import picocli.CommandLine.Option;
 
-/** The option that says which workers are meant. */
+/** The option that selects the worker group. */
 public final class GroupOption {
 
   @Option(
@@ -11,7 +11,7 @@ public final class GroupOption {
       paramLabel = "NAME",
       defaultValue = "${env:MILENA_CONNECT_GROUP:-" + WorkerGroup.DEFAULT + "}",
       description =
-          "The workers that share their pipelines. Default: MILENA_CONNECT_GROUP, else "
+          "The group of workers that share pipelines. Default: MILENA_CONNECT_GROUP, or "
               + WorkerGroup.DEFAULT
               + ".")
   private String name = WorkerGroup.DEFAULT;

@@ -27,7 +27,8 @@ import picocli.CommandLine.Parameters;
     name = "install",
     mixinStandardHelpOptions = true,
     sortOptions = false,
-    description = "Fetch connectors, transforms or converters, by your Maven and its settings.",
+    description =
+        "Install connectors, transforms or converters, using your Maven and its settings.",
     footerHeading = "%nExamples:%n",
     footer = {
       "  bin/milena connect install debezium-postgres jdbc",
@@ -45,7 +46,7 @@ public final class InstallCommand implements Callable<Integer> {
   @Option(
       names = "--with",
       paramLabel = "GROUP:ARTIFACT:VERSION|FILE.jar",
-      description = "A library that it needs besides, such as a driver. Repeatable.")
+      description = "An additional library for the plugin, such as a driver. Repeatable.")
   private List<String> libraries = new ArrayList<>();
 
   @Mixin private PluginDirectory plugins = new PluginDirectory();
@@ -74,12 +75,15 @@ public final class InstallCommand implements Callable<Integer> {
       }
     }
     output.remark(
-        "A worker finds plugins when it starts. 'bin/milena connect example NAME' prints a pipeline"
-            + " to begin with.");
+        "Workers load plugins at startup. 'bin/milena connect example NAME' prints an example"
+            + " pipeline.");
     return several.finish();
   }
 
-  /** Another version of one that has a short name takes its place. */
+  /**
+   * Resolves an argument to a plugin. Another version of a known connector is installed under its
+   * short name and replaces it.
+   */
   private static KnownConnector plugin(String name) {
     if (isJar(name)) {
       // Without the version, so that a newer jar replaces an older one.
@@ -88,7 +92,7 @@ public final class InstallCommand implements Callable<Integer> {
           base.matches("\\.*") || KnownConnector.named(base).isPresent() ? base + "-local" : base,
           "",
           name,
-          "those of its makers",
+          "see the plugin's documentation",
           List.of());
     }
     if (!name.contains(":")) {
@@ -103,7 +107,7 @@ public final class InstallCommand implements Callable<Integer> {
         known.map(KnownConnector::name).orElse(parts.group(2)),
         "",
         known.map(each -> each.coordinatesWith(name)).orElse(name),
-        known.map(KnownConnector::licences).orElse("those of its makers"),
+        known.map(KnownConnector::licences).orElse("see the plugin's documentation"),
         List.of());
   }
 
@@ -128,9 +132,10 @@ public final class InstallCommand implements Callable<Integer> {
               .formatted(target));
     }
     if (!isJar(coordinates.getFirst())) {
-      output.remark("fetching " + coordinates.getFirst() + " and what it needs ...");
+      output.remark("fetching " + coordinates.getFirst() + " and its dependencies ...");
     }
-    // Elsewhere first: a worker would take whatever an install that was cut short leaves.
+    // Download to a temporary directory, because a worker would load the files of an interrupted
+    // installation.
     Path work = Files.createTempDirectory("milena-install-");
     try {
       Path fetched = work.resolve("jars");
@@ -142,7 +147,7 @@ public final class InstallCommand implements Callable<Integer> {
       if (found.isEmpty()) {
         throw new CliException(
             ExitCode.FAILURE,
-            "%1$s has no connector, transform or converter: a library goes with its plugin, by 'connect install NAME --with %1$s'"
+            "%1$s has no connector, transform or converter: install a library with its plugin, using 'connect install NAME --with %1$s'"
                 .formatted(coordinates.getFirst()));
       }
       List<String> connectors =
@@ -177,7 +182,7 @@ public final class InstallCommand implements Callable<Integer> {
     List<String> found = scan.inputReader().readAllLines();
     if (scan.waitFor() != 0) {
       throw new CliException(
-          ExitCode.FAILURE, "the jars cannot be searched for connectors: the reason is above");
+          ExitCode.FAILURE, "cannot scan the jars for connectors: see the error above");
     }
     return found;
   }

@@ -17,7 +17,7 @@ import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The option that names a worker of this machine by its directory. */
+/** The option that selects a local worker by its data directory. */
 final class LocalWorker {
 
   static final Duration POLL_PAUSE = Duration.ofMillis(50);
@@ -27,8 +27,8 @@ final class LocalWorker {
       paramLabel = "DIR",
       defaultValue = "${env:MILENA_CONNECT_DATA}",
       description =
-          "The worker's own directory, for its logs and its login. Default: MILENA_CONNECT_DATA,"
-              + " else 'connect-data' here.")
+          "Directory for the worker's logs and credentials. Default: MILENA_CONNECT_DATA, or"
+              + " 'connect-data' in the Milena directory.")
   private @Nullable Path data;
 
   WorkerDirectory directory() {
@@ -38,7 +38,7 @@ final class LocalWorker {
             : data.toAbsolutePath().normalize());
   }
 
-  /** The process id of the worker that runs there. */
+  /** Returns the process ID of the worker that is running on the directory, if any. */
   OptionalLong running() throws IOException {
     try (FileChannel file = FileChannel.open(directory().pid())) {
       String pid = Files.readString(directory().pid()).strip();
@@ -50,7 +50,7 @@ final class LocalWorker {
     }
   }
 
-  /** Writes settings there, for the owner alone. */
+  /** Writes a properties file that only its owner can read. */
   void write(Path file, Map<String, String> settings, String comment) throws IOException {
     DataDirectory.checkOwnership(directory().path());
     Files.createDirectories(

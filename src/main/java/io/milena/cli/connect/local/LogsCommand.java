@@ -18,11 +18,11 @@ import picocli.CommandLine.Parameters;
     name = "logs",
     mixinStandardHelpOptions = true,
     sortOptions = false,
-    description = "Print what a pipeline has logged on this machine's worker.",
+    description = "Print a pipeline's log from the local worker.",
     footerHeading = "%nExamples:%n",
     footer = {
       "  bin/milena connect logs shop --follow",
-      "  bin/milena connect logs                # of the worker itself"
+      "  bin/milena connect logs                # the worker's own log"
     })
 public final class LogsCommand implements Callable<Integer> {
 
@@ -36,12 +36,12 @@ public final class LogsCommand implements Callable<Integer> {
       names = {"-n", "--lines"},
       paramLabel = "N",
       defaultValue = "50",
-      description = "How many of the last lines. Default: ${DEFAULT-VALUE}.")
+      description = "Number of lines to print from the end. Default: ${DEFAULT-VALUE}.")
   private int lines = 50;
 
   @Option(
       names = {"-f", "--follow"},
-      description = "Go on with new lines.")
+      description = "Keep printing new lines.")
   private boolean isFollowing;
 
   @Mixin private LocalWorker worker = new LocalWorker();
@@ -52,7 +52,7 @@ public final class LogsCommand implements Callable<Integer> {
     if (!Files.exists(log)) {
       throw new CliException(
           ExitCode.NOT_FOUND,
-          "there is no log %s: 'bin/milena connect status PIPELINE' shows on which worker it runs, --data names another"
+          "there is no log %s: 'bin/milena connect status PIPELINE' shows which worker runs it; use --data to select another local worker"
               .formatted(log));
     }
     List<String> command =

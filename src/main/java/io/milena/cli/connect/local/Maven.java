@@ -16,14 +16,17 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Fetches jars by the user's own Maven, so its mirrors, proxies and logins hold. */
+/**
+ * Downloads jars with the user's Maven installation, so that its mirrors, proxies and credentials
+ * apply.
+ */
 final class Maven {
 
   private static final Pattern COORDINATES =
       Pattern.compile("(\\w[\\w.-]*):(\\w[\\w.-]*):(\\w[\\w.+-]*)(:(zip|tar\\.gz)(:[\\w-]+)?)?");
   private static final String PLUGIN = "org.apache.maven.plugins:maven-dependency-plugin:3.9.0:";
 
-  /** What the worker has, and must not find twice. */
+  /** The libraries that the worker provides, which plugins must not duplicate. */
   private static final List<String> OF_THE_WORKER =
       List.of(
           "org.slf4j:*",
@@ -34,7 +37,7 @@ final class Maven {
           "org.apache.kafka:connect-json",
           "org.apache.kafka:connect-transforms");
 
-  /** The other jars of an archive. */
+  /** Matches the jars in an archive that the worker does not provide. */
   private static final Pattern OWN_JAR =
       Pattern.compile(
           "(?!slf4j-|logback-|kafka-clients-|connect-(api|runtime|json|transforms)-).*\\.jar");
@@ -42,8 +45,8 @@ final class Maven {
   private Maven() {}
 
   /**
-   * The parts of GROUP:ARTIFACT:VERSION, as groups 1 to 3; group 4 is what an archive has behind
-   * them.
+   * Parses GROUP:ARTIFACT:VERSION into groups 1 to 3. For an archive, group 4 holds the type and
+   * classifier.
    */
   static MatchResult parse(String coordinates) {
     Matcher parts = COORDINATES.matcher(coordinates);
@@ -54,7 +57,8 @@ final class Maven {
   }
 
   /**
-   * Puts artefacts and what they need into a directory; its parent is used for Maven's own files.
+   * Downloads artifacts and their dependencies into a directory. Its parent is used for Maven's
+   * working files.
    */
   static void fetch(List<String> coordinates, Path into) throws IOException, InterruptedException {
     Files.createDirectories(into);
@@ -103,7 +107,8 @@ final class Maven {
     } catch (IOException missing) {
       throw new CliException(
           ExitCode.FAILURE,
-          "no Maven found, which fetches connectors: install it, for example the package maven",
+          "Maven is required to download connectors but was not found: install it, for example the"
+              + " package maven",
           missing);
     }
     String said = new String(process.getInputStream().readAllBytes(), UTF_8);

@@ -14,24 +14,28 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The option that says where plugins lie: a directory of jars for each. */
+/** The option that selects the plugin directory, which has one subdirectory of jars per plugin. */
 final class PluginDirectory {
 
-  /** Beside a plugin's jars: what was asked of Maven. */
+  /** The file next to a plugin's jars that records the Maven coordinates it was installed from. */
   static final String COORDINATES = "coordinates.txt";
 
   @Option(
       names = "--plugins",
       paramLabel = "DIR",
       defaultValue = "${env:MILENA_PLUGINS}",
-      description = "Where connectors are installed. Default: MILENA_PLUGINS, else 'plugins' here.")
+      description =
+          "Where connectors are installed. Default: MILENA_PLUGINS, or 'plugins' in the Milena"
+              + " directory.")
   private @Nullable Path path;
 
   Path path() {
     return path == null ? WorkerJava.home().resolve("plugins") : path.toAbsolutePath().normalize();
   }
 
-  /** The coordinates of each by its name; empty for one that was put there by hand. */
+  /**
+   * Returns the coordinates of each plugin by name. They are empty for a manually installed plugin.
+   */
   Map<String, String> installed() throws IOException {
     Map<String, String> installed = new TreeMap<>();
     if (Files.isDirectory(path())) {

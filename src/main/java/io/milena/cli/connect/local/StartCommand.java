@@ -22,14 +22,14 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Puts a worker's settings together, and starts it. */
+/** Assembles a worker's configuration and starts the worker. */
 @Command(
     name = "start",
     mixinStandardHelpOptions = true,
     sortOptions = false,
     description = {
       "Start a worker: the process that runs pipelines.",
-      "Several of one group share the work. MILENA_CONNECT_OPTS has flags for its JVM, such as"
+      "Workers in one group share the work. Set JVM flags in MILENA_CONNECT_OPTS, such as"
           + " -Xmx2g."
     },
     footerHeading = "%nExamples:%n",
@@ -45,24 +45,28 @@ public final class StartCommand implements Callable<Integer> {
       names = "--dir",
       paramLabel = "DIR",
       description =
-          "Pipelines to follow: changed files are applied, removed ones stop their connectors.")
+          "Directory of pipelines to watch: changed files are applied, and deleted files stop their"
+              + " connectors.")
   private @Nullable Path pipelines;
 
-  @Option(names = "--daemon", description = "In the background; returns once it is ready.")
+  @Option(
+      names = "--daemon",
+      description = "Run in the background and return when the worker is ready.")
   private boolean isDaemon;
 
   @Option(
       names = "--standalone",
       description =
-          "Alone, with the offsets of sources in a file. It forgets at its end what is not in"
-              + " --dir.")
+          "Run in standalone mode, with source offsets in a file. Pipelines that are not in --dir"
+              + " are lost when the worker stops.")
   private boolean isStandalone;
 
   @Option(
       names = "--listen",
       paramLabel = "HOST:PORT",
       description =
-          "Connect's REST API, by which workers also reach each other. Default: 127.0.0.1:8083.")
+          "Address of Connect's REST API, which workers also use to reach each other. Default:"
+              + " 127.0.0.1:8083.")
   private @Nullable String listen;
 
   @Option(
@@ -91,14 +95,14 @@ public final class StartCommand implements Callable<Integer> {
         .ifPresent(pid -> {
           throw new CliException(
               ExitCode.CONFLICT,
-              "a worker runs on %s already (pid %d): 'bin/milena connect stop' stops it; one more takes its own --data and --listen"
+              "a worker is already running on %s (pid %d): stop it with 'bin/milena connect stop', or give the new worker its own --data and --listen"
                   .formatted(directory.path(), pid));
         });
     Map<String, String> settings = settings(directory);
     requireCluster(settings);
     settings.computeIfAbsent(
         WorkerDirectory.SCHEMA_REGISTRY, _ -> RegistryDiscovery.urls(settings));
-    worker.write(directory.settings(), settings, "Written anew by each 'bin/milena connect start'");
+    worker.write(directory.settings(), settings, "Overwritten by every 'bin/milena connect start'");
     Files.deleteIfExists(directory.ready());
     List<String> command = WorkerJava.command(flags(directory), "WorkerMain", directory.path());
     if (isDaemon) {
@@ -145,7 +149,10 @@ public final class StartCommand implements Callable<Integer> {
     return settings;
   }
 
-  /** Connect itself would try for a minute. The caller's own login is never the worker's. */
+  /**
+   * Fails early if the cluster is unreachable, which Connect would retry for a minute, or if the
+   * worker lacks credentials. The worker never uses the caller's credentials.
+   */
   private void requireCluster(Map<String, String> settings) {
     if (!connection.bootstrap().equals(settings.get("bootstrap.servers"))) {
       return;
@@ -154,7 +161,7 @@ public final class StartCommand implements Callable<Integer> {
     if (!hasLogin
         && !connection.given().getOrDefault("security.protocol", "PLAINTEXT").equals("PLAINTEXT")) {
       throw CliException.usage(
-          "the cluster is secured, and this worker has no login: 'bin/milena connect grant%s' makes one, or name one with --config"
+          "the cluster is secured, and this worker has no credentials: create them with 'bin/milena connect grant%s', or specify them with --config"
               .formatted(pipelines == null ? "" : " " + pipelines));
     }
     connection.requireReachable(!hasLogin);
@@ -177,7 +184,7 @@ public final class StartCommand implements Callable<Integer> {
   private int spawn(List<String> command, WorkerDirectory directory)
       throws IOException, InterruptedException {
     Path said = directory.path().resolve("worker.out");
-    // Out of reach of the terminal's signals.
+    // Detach the worker so that it does not receive the terminal's signals.
     List<String> detached =
         new ArrayList<>(
             List.of(
@@ -197,7 +204,7 @@ public final class StartCommand implements Callable<Integer> {
         String last = Files.readString(said).strip().replace("milena: ", "");
         throw new CliException(
             process.exitValue() == ExitCode.USAGE ? ExitCode.USAGE : ExitCode.FAILURE,
-            last.isEmpty() ? "the worker has ended: see " + directory.log("") : last);
+            last.isEmpty() ? "the worker has exited: see " + directory.log("") : last);
       }
       if (System.nanoTime() - deadlineNanos > 0) {
         throw new CliException(

@@ -19,7 +19,7 @@ import picocli.CommandLine.Option;
     mixinStandardHelpOptions = true,
     sortOptions = false,
     description =
-        "Stop a worker of this machine. Its pipelines go on at its next start, or on another.",
+        "Stop a local worker. Its pipelines resume at its next start, or on another worker.",
     footerHeading = "%nExamples:%n",
     footer = "  bin/milena connect stop")
 public final class StopCommand implements Callable<Integer> {
@@ -29,7 +29,7 @@ public final class StopCommand implements Callable<Integer> {
       paramLabel = "DURATION",
       converter = DurationConverter.class,
       defaultValue = "60s",
-      description = "After so long it is killed, which loses nothing. Default: ${DEFAULT-VALUE}.")
+      description = "Kill the worker after this long; no data is lost. Default: ${DEFAULT-VALUE}.")
   private Duration wait = Duration.ofMinutes(1);
 
   @Mixin private LocalWorker worker = new LocalWorker();
@@ -43,7 +43,8 @@ public final class StopCommand implements Callable<Integer> {
             .orElseThrow(() ->
                 new CliException(
                     ExitCode.NOT_FOUND,
-                    "no worker runs on %s: nothing to stop".formatted(worker.directory().path())));
+                    "no worker is running on %s: nothing to stop"
+                        .formatted(worker.directory().path())));
     ProcessHandle process =
         ProcessHandle.of(pid)
             .filter(ProcessHandle::destroy)

@@ -13,10 +13,15 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** How a JVM is started that has Connect's classes, which this one has not. */
+/**
+ * Builds the command line of a JVM with Kafka Connect on its class path, which the CLI's JVM lacks.
+ */
 final class WorkerJava {
 
-  /** What a worker shares with a node. No more than that: plugins would find it. */
+  /**
+   * The libraries that a worker shares with a node. The list is minimal because plugins can see
+   * them.
+   */
   private static final Pattern SHARED =
       Pattern.compile(
           "(kafka-clients|jackson-(core|databind|annotations)|slf4j-api|logback-\\w+|jose4j|lz4-java|snappy-java|zstd-jni"
@@ -30,7 +35,10 @@ final class WorkerJava {
     return Path.of(System.getProperty("milena.home", "")).toAbsolutePath();
   }
 
-  /** The command line for a class of {@code io.milena.connect.worker} that takes a directory. */
+  /**
+   * Returns the command line for a main class in {@code io.milena.connect.worker} that takes a
+   * directory.
+   */
   static List<String> command(List<String> flags, String mainClass, Path directory)
       throws IOException {
     List<String> command = new ArrayList<>();
@@ -42,7 +50,7 @@ final class WorkerJava {
     return command;
   }
 
-  /** Milena's own classes. */
+  /** Returns the jar or directory that contains Milena's classes. */
   static Path own() {
     return Path.of(
         URI.create(
@@ -53,7 +61,7 @@ final class WorkerJava {
     Path connect = home().resolve("target/connect");
     if (!Files.isDirectory(connect)) {
       throw new CliException(
-          ExitCode.FAILURE, connect + " is not there: 'mvn package -DskipTests' makes it");
+          ExitCode.FAILURE, connect + " does not exist: build it with 'mvn package -DskipTests'");
     }
     try (Stream<Path> libraries = Files.list(home().resolve("target/lib"))) {
       List<Path> all = new ArrayList<>(List.of(own(), connect.resolve("*")));
@@ -61,8 +69,8 @@ final class WorkerJava {
           .filter(jar -> SHARED.matcher(jar.getFileName().toString()).matches())
           .sorted()
           .forEach(all::add);
-      // Kafka 4.4 has moved classes that many connectors use, such as AppInfoParser and Sanitizer.
-      // Of the release before, being last, only those are found.
+      // Kafka 4.4 moved classes that many connectors use, such as AppInfoParser and Sanitizer. The
+      // previous release comes last on the class path, so it supplies only those classes.
       all.add(connect.resolve("former/*"));
       return all.stream().map(Path::toString).collect(Collectors.joining(File.pathSeparator));
     }

@@ -1,4 +1,4 @@
-/** The commands of {@code milena connect} about this machine: its plugins and its worker. */
+/** The {@code milena connect} commands that manage the local plugins and the local worker. */
 @NullMarked
 package io.milena.cli.connect.local;
 
