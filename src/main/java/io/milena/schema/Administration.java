@@ -7,14 +7,16 @@ import java.util.Optional;
 import java.util.Set;
 import org.pcollections.HashTreePSet;
 
-/** Deletion, compatibility levels and modes. */
+/**
+ * Decides requests that delete schemas or change compatibility levels and modes.
+ */
 public final class Administration {
 
   private final Registry registry;
 
   /**
-   * @param registry to decide by
-   */
+ * @param registry the state on which decisions are based
+ */
   public Administration(Registry registry) {
     this.registry = registry;
   }
@@ -29,7 +31,9 @@ public final class Administration {
     return mode;
   }
 
-  /** Tombstones for a key, however it has been written. */
+  /**
+ * Returns tombstones for a key and for every other spelling of it in the log.
+ */
   static List<Change> forget(Registry registry, String key) {
     List<Change> tombstones = new ArrayList<>();
     tombstones.add(new Change(key, null));
@@ -40,7 +44,9 @@ public final class Administration {
     return tombstones;
   }
 
-  /** Deletes a subject; the numbers of the versions that it had are the result. */
+  /**
+ * Deletes a subject. The result is the list of deleted version numbers.
+ */
   public Decision<List<Integer>> deleteSubject(String subject, boolean forGood) {
     requireWritable(registry, subject);
     List<SchemaVersion> all = registry.existing(subject, true);
@@ -75,7 +81,9 @@ public final class Administration {
     return new Decision<>(changes, concerned.stream().map(SchemaVersion::version).toList());
   }
 
-  /** Deletes a version; its number is the result. */
+  /**
+ * Deletes a version. The result is its number.
+ */
   public Decision<Integer> deleteVersion(String subject, String number, boolean forGood) {
     requireWritable(registry, subject);
     SchemaVersion version = registry.version(subject, number, true);
@@ -97,7 +105,9 @@ public final class Administration {
         version.version());
   }
 
-  /** Its id is never given out again: clients remember what it has stood for. */
+  /**
+ * Returns the records that permanently delete a version. Its ID is never reused, because clients cache schemas by ID.
+ */
   private List<Change> erase(SchemaVersion version) {
     List<Change> changes =
         forget(registry, RecordFormat.schemaKey(version.subject(), version.version()));
@@ -113,12 +123,14 @@ public final class Administration {
     if (!ids.isEmpty()) {
       throw new RegistryException(
           RegistryException.REFERENCED,
-          "One or more references exist to the schema {subject=%s,version=%d}: of the schemas %s"
+          "One or more references exist to the schema {subject=%s,version=%d}: referenced by schema IDs %s"
               .formatted(version.subject(), version.version(), ids));
     }
   }
 
-  /** Changes some settings of a subject, or of all; the others stay. */
+  /**
+ * Updates the given settings of a subject, or the global ones. Other settings keep their values.
+ */
   public Decision<SubjectConfig> configure(String subject, SubjectConfig sent) {
     requireWritable(registry, subject);
     ObjectNode former = registry.configs().get(subject);
@@ -130,7 +142,9 @@ public final class Administration {
         sent);
   }
 
-  /** Takes a subject's own settings away; what counted until then is the result. */
+  /**
+ * Deletes the subject-level settings. The result is the configuration that was in effect before.
+ */
   public Decision<SubjectConfig> deleteConfig(String subject) {
     requireWritable(registry, subject);
     boolean hasOwn = registry.configs().containsKey(subject);
@@ -143,7 +157,9 @@ public final class Administration {
         SubjectConfig.of(registry, subject));
   }
 
-  /** Forgets a context that has no subjects, not even deleted ones; it is the result. */
+  /**
+ * Deletes a context that has no subjects, not even soft-deleted ones. The result is its name.
+ */
   public Decision<String> deleteContext(String context) {
     if (context.equals(Subjects.DEFAULT_CONTEXT)) {
       throw new RegistryException(
@@ -152,7 +168,7 @@ public final class Administration {
     if (!registry.ids(context).byId().isEmpty()) {
       throw new RegistryException(
           RegistryException.CONTEXT_NOT_EMPTY,
-          "The context %s is not empty: delete its subjects for good first".formatted(context));
+          "The context %s is not empty: permanently delete its subjects first".formatted(context));
     }
     return new Decision<>(
         registry.contexts().containsKey(context)
@@ -162,17 +178,16 @@ public final class Administration {
   }
 
   /**
-   * Sets a subject's mode, or that of all.
-   *
-   * @param force whether IMPORT may begin though there are schemas
-   */
+ * Sets the mode of a subject, or the global mode.
+ * @param force whether to allow IMPORT mode even though schemas exist
+ */
   public Decision<Mode> setMode(String subject, String name, boolean force) {
     Mode mode =
         Mode.of(name)
             .orElseThrow(() ->
                 new RegistryException(
                     RegistryException.INVALID_MODE,
-                    "Invalid mode '%s': say one of %s".formatted(name, List.of(Mode.values()))));
+                    "Invalid mode '%s': use one of %s".formatted(name, List.of(Mode.values()))));
     if (registry.ownMode(subject).equals(Optional.of(mode))) {
       return new Decision<>(List.of(), mode);
     }
@@ -180,15 +195,15 @@ public final class Administration {
     if (mode == Mode.IMPORT) {
       for (String each : within(subject, registry.subjects().keySet())) {
         if (registry.latest(each).isEmpty()) {
-          // Deleted schemas would be in the way of ids and versions that come from elsewhere.
+          // Soft-deleted schemas could conflict with imported IDs and versions.
           int last = registry.versions(each, true).getLast().version();
           changes.add(RecordFormat.upTo(RecordFormat.CLEAR_SUBJECT, each, last));
-          // Compaction may take away the record that says they are deleted.
+          // Compaction may remove the record that marks them as deleted.
           registry.versions(each, true).forEach(version -> changes.addAll(erase(version)));
         } else if (!force) {
           throw new RegistryException(
               RegistryException.NOT_PERMITTED,
-              "Cannot import since found existing subjects, such as %s: force=true does it all the same"
+              "Cannot import since found existing subjects, such as %s: set force=true to import anyway"
                   .formatted(each));
         }
       }
@@ -213,10 +228,9 @@ public final class Administration {
   }
 
   /**
-   * Takes a subject's own mode away; what counted until then is the result.
-   *
-   * @param isRecursive whether those of a context's subjects go, too
-   */
+ * Deletes the subject-level mode. The result is the mode that was in effect before.
+ * @param isRecursive whether to also delete the modes of the subjects in a context
+ */
   public Decision<Mode> deleteMode(String subject, boolean isRecursive) {
     List<Change> changes =
         within(subject, registry.modes().keySet()).stream()

@@ -4,8 +4,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A record of the registry's log.
- *
- * @param key JSON, byte for byte as compaction goes by it
- * @param value JSON; null where the key has nothing to say any more
+ * @param key the JSON key; its exact bytes matter, because compaction compares them
+ * @param value the JSON value, or null for a tombstone
  */
 public record Change(String key, @Nullable String value) {}

@@ -9,12 +9,13 @@ import java.util.LinkedHashMap;
 import java.util.function.Supplier;
 
 /**
- * The codecs of the schemas that were used last: to make one takes far longer than to read a
- * record. Any thread.
+ * A cache of the codecs of recently used schemas. Creating a codec takes far longer than reading a record. This class is thread-safe.
  */
 public final class Codecs {
 
-  /** Characters of the schemas that are kept; parsed, each takes some ten bytes. */
+  /**
+ * The maximum total size of the cached schemas, in characters. A parsed schema takes about ten bytes per character.
+ */
   private static final long WEIGHT_MAX = 2_000_000;
 
   private static final int WEIGHT_MIN = 500;
@@ -22,30 +23,31 @@ public final class Codecs {
 
   private final Clock clock;
 
-  /** The least recently used first. Guarded by this. */
+  /**
+ * The cache entries, least recently used first. Guarded by this.
+ */
   private final LinkedHashMap<SchemaContent, Kept> kept = new LinkedHashMap<>(16, 0.75f, true);
 
   private long weight;
 
   /**
-   * @param content the very object: an equal one that is registered after a deletion may refer to
-   *     other texts
-   * @param codec throws where there is none, so that it is not tried for each record anew
-   */
+ * A cache entry.
+ * @param content the schema, compared by identity: an equal schema that is registered after a deletion may reference different schemas
+ * @param codec throws if the schema is unusable, so that the failure is cached and not retried for every record
+ */
   private record Kept(SchemaContent content, Supplier<Codec> codec, long weight) {}
 
   /**
-   * @param clock by which validation gives up
-   */
+ * @param clock the clock for validation timeouts
+ */
   public Codecs(Clock clock) {
     this.clock = clock;
   }
 
   /**
-   * The codec of one of a registry's schemas.
-   *
-   * @throws InvalidPayloadException when the schema cannot be used
-   */
+ * Returns the codec for a schema of the registry.
+ * @throws InvalidPayloadException if the schema cannot be used
+ */
   @SuppressWarnings("ReferenceEquality")
   public Codec of(Registry registry, SchemaContent content) {
     Kept found;
@@ -64,7 +66,7 @@ public final class Codecs {
     try {
       size += schemas.referred(content).stream().mapToLong(each -> each.text().length()).sum();
     } catch (RegistryException missing) {
-      // Not kept: the log may yet bring it.
+      // This failure is not cached, because the referenced schema may still arrive in the log.
       throw new InvalidPayloadException(String.valueOf(missing.getMessage()));
     }
     try {

@@ -4,8 +4,7 @@ import java.util.Arrays;
 import java.util.Optional;
 
 /**
- * Which data a new version of a subject has to go with. Backward: the new schema reads what was
- * written with earlier ones. Forward: earlier ones read what is written with the new one.
+ * The compatibility that a new version of a subject must have. Backward means that the new schema can read data written with earlier ones. Forward means that earlier schemas can read data written with the new one.
  */
 public enum CompatibilityLevel {
   NONE(false, false, false),
@@ -19,7 +18,9 @@ public enum CompatibilityLevel {
   final boolean isBackward;
   final boolean isForward;
 
-  /** Whether all versions count, not only the last one. */
+  /**
+ * Whether all earlier versions are checked, not only the latest.
+ */
   final boolean isTransitive;
 
   CompatibilityLevel(boolean isBackward, boolean isForward, boolean isTransitive) {

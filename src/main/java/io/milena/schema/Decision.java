@@ -3,11 +3,9 @@ package io.milena.schema;
 import java.util.List;
 
 /**
- * What becomes of a request to change something.
- *
- * @param changes to be written together, at the end of the log that was decided by; none where
- *     everything is as it was asked for
- * @param result to be answered once that is done
+ * The outcome of a request that modifies the registry.
+ * @param changes the records to append together, directly after the log state on which the decision was based; empty if nothing needs to change
+ * @param result the response to return once the records are written
  */
 public record Decision<T>(List<Change> changes, T result) {
   public Decision {

@@ -3,13 +3,19 @@ package io.milena.schema;
 import java.util.Arrays;
 import java.util.Optional;
 
-/** What may be done with subjects. */
+/**
+ * The mode of a subject, which determines the operations that it allows.
+ */
 public enum Mode {
   READWRITE,
   READONLY,
-  /** The same, whatever the mode of a subject is. */
+  /**
+ * Read-only, regardless of the mode of an individual subject.
+ */
   READONLY_OVERRIDE,
-  /** Schemas come with their ids and versions from another registry, and are not checked. */
+  /**
+ * Schemas are imported from another registry with their IDs and versions, and are not checked.
+ */
   IMPORT;
 
   static Optional<Mode> of(String name) {

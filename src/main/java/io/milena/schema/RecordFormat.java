@@ -10,8 +10,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keys and values of the topic {@code _schemas}, as Confluent's registry writes them. The order of
- * a key's fields matters: compaction compares bytes.
+ * The keys and values of the {@code _schemas} topic, in the format of Confluent's Schema Registry. The order of the fields in a key matters, because compaction compares bytes.
  */
 final class RecordFormat {
 
@@ -42,8 +41,8 @@ final class RecordFormat {
   }
 
   /**
-   * @param subject {@link Subjects#ALL} for all of the default context
-   */
+ * @param subject the subject, or {@link Subjects#ALL} for the whole default context
+ */
   static String key(String type, String subject) {
     ObjectNode key = object().put("keytype", type);
     if (!subject.equals(Subjects.ALL)) {
@@ -64,7 +63,9 @@ final class RecordFormat {
     return new Change(schemaKey(version.subject(), version.version()), text(value));
   }
 
-  /** Everything about a schema but its text, where it is not what its absence means. */
+  /**
+ * Writes all attributes of a schema except its text, omitting those that have default values.
+ */
   static void describe(SchemaContent content, ObjectNode target) {
     if (!content.type().equals(SchemaContent.AVRO)) {
       target.put("schemaType", content.type());
@@ -87,7 +88,9 @@ final class RecordFormat {
     }
   }
 
-  /** Says that there is a context, or is none any more. */
+  /**
+ * Returns the record that creates or deletes a context.
+ */
   static Change context(String context, boolean isThere) {
     ObjectNode value = object().put("tenant", "default").put("context", context);
     ObjectNode key = object().put("keytype", CONTEXT).setAll(value);
@@ -95,18 +98,18 @@ final class RecordFormat {
   }
 
   /**
-   * Keeps the highest id of a context when its schema is gone, in a kind of record that other
-   * registries pass over.
-   *
-   * @param id 0 once the context is gone, too
-   */
+ * Returns a record that preserves the highest ID of a context after its schema is deleted. Other registries ignore this record type.
+ * @param id the highest ID, or 0 if the context is deleted too
+ */
   static Change highestId(String context, int id) {
     return new Change(
         key(NOOP, Subjects.within(context, "__" + HIGHEST_ID)),
         id == 0 ? null : text(object().put(HIGHEST_ID, id)));
   }
 
-  /** Settings, with whatever else was kept beside them. */
+  /**
+ * Returns the record that stores settings, preserving the other fields of the previous value.
+ */
   static Change setting(
       String type, String subject, ObjectNode settings, @Nullable ObjectNode former) {
     ObjectNode value = object();
@@ -120,7 +123,9 @@ final class RecordFormat {
     return new Change(key(type, subject), text(value));
   }
 
-  /** Says that all versions of a subject up to one are deleted, or forgotten. */
+  /**
+ * Returns the record that soft-deletes or clears all versions of a subject up to the given one.
+ */
   static Change upTo(String type, String subject, int version) {
     return new Change(
         key(type, subject), text(object().put("subject", subject).put("version", version)));

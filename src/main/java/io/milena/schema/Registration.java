@@ -11,32 +11,37 @@ import java.util.Set;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Which schemas a subject takes, and which id and version they get. */
+/**
+ * Decides whether a subject accepts a schema, and assigns the schema's ID and version.
+ */
 public final class Registration {
 
-  /** More are of no use to anybody. */
+  /**
+ * The maximum number of incompatibilities to report.
+ */
   private static final int REASONS_MAX = 50;
 
   private final Registry registry;
   private final Schemas schemas;
 
   /**
-   * @param registry to decide by
-   */
+ * @param registry the state on which decisions are based
+ */
   public Registration(Registry registry) {
     this.registry = registry;
     this.schemas = new Schemas(registry);
   }
 
   /**
-   * A schema as it was sent.
-   *
-   * @param id and {@code version} that it had elsewhere, in mode IMPORT; else -1
-   * @param normalize whether the order of its parts is not to count, whatever the subject is set to
-   */
+ * A schema as submitted in a request.
+ * @param id the ID in the source registry in IMPORT mode, otherwise -1; the same holds for {@code version}
+ * @param normalize whether to ignore the order of the schema's parts, regardless of the subject's configuration
+ */
   public record Sent(SchemaContent content, int id, int version, boolean normalize) {
 
-    /** Reads a body; what it does not have is as if it were null. */
+    /**
+ * Parses a request body. Missing fields are treated as null.
+ */
     public static Sent of(JsonNode body, boolean normalize) {
       SchemaContent content = RecordFormat.content(body);
       if (content.text().isBlank() && content.metadata() == null && content.ruleSet() == null) {
@@ -49,23 +54,25 @@ public final class Registration {
 
   private static RegistryException emptySchema() {
     return new RegistryException(
-        RegistryException.INVALID_SCHEMA, "Empty schema: the body lacks the field schema");
+        RegistryException.INVALID_SCHEMA, "Empty schema: the request body has no 'schema' field");
   }
 
-  /** Puts a schema into a subject, unless it has it. The version is the result. */
+  /**
+ * Registers a schema under a subject, unless it is already registered there. The result is its version.
+ */
   public Decision<SchemaVersion> register(String subject, Sent sent) {
     Mode mode = Administration.requireWritable(registry, subject);
     boolean isImport = mode == Mode.IMPORT;
     if (!isImport && sent.id() > 0) {
       throw new RegistryException(
           RegistryException.NOT_PERMITTED,
-          "Subject %s is not in import mode: a schema with an id is taken only then"
+          "Subject %s is not in import mode: a schema ID can be specified only in that mode"
               .formatted(subject));
     }
     SchemaContent content = resolved(subject, sent.content());
     ParsedSchema parsed = schemas.parse(content, false);
     boolean normalizes = normalizes(subject, sent);
-    // An import keeps its text, and with that its GUID.
+    // An imported schema keeps its text, and therefore its GUID.
     String text =
         isImport && !isDescriptor(content, parsed)
             ? content.text()
@@ -114,7 +121,7 @@ public final class Registration {
           .anyMatch(each -> each.version() == sent.version() && each.id() != sent.id())) {
         throw new RegistryException(
             RegistryException.NOT_PERMITTED,
-            "Version %d of subject %s is another schema: delete that first"
+            "Version %d of subject %s already has a different schema: delete that version first"
                 .formatted(sent.version(), subject));
       }
       return sent.version();
@@ -127,7 +134,7 @@ public final class Registration {
     if (last == Integer.MAX_VALUE) {
       throw new RegistryException(
           RegistryException.NOT_PERMITTED,
-          "No id or version follows " + last + ", which was imported");
+          "Cannot assign an ID or version after the imported maximum of " + last);
     }
     return last + 1;
   }
@@ -136,7 +143,9 @@ public final class Registration {
     return sent.normalize() || SubjectConfig.of(registry, subject).normalizes();
   }
 
-  /** Nobody knows how the text of a descriptor was written. */
+  /**
+ * Checks whether the schema was sent as a Protobuf descriptor, whose original text is unknown.
+ */
   private static boolean isDescriptor(SchemaContent sent, ParsedSchema parsed) {
     return parsed instanceof ProtobufSchema && !parsed.text().equals(sent.text());
   }
@@ -161,7 +170,9 @@ public final class Registration {
     return sent.id();
   }
 
-  /** Metadata and rules that were not sent are those of the latest version. */
+  /**
+ * Completes a schema. Metadata and rules that the request omits are inherited from the latest version.
+ */
   private SchemaContent complete(String subject, SchemaContent sent, String text) {
     Optional<SchemaVersion> latest = registry.latest(subject);
     SubjectConfig config = SubjectConfig.of(registry, subject);
@@ -176,10 +187,9 @@ public final class Registration {
   }
 
   /**
-   * The version of a subject that has a schema, whichever way that is written.
-   *
-   * @throws RegistryException when there is none
-   */
+ * Returns the version of a subject that has the given schema, regardless of its formatting.
+ * @throws RegistryException if there is no such version
+ */
   public SchemaVersion find(String subject, Sent sent, boolean withDeleted) {
     registry.existing(subject, withDeleted);
     SchemaContent content = resolved(subject, sent.content());
@@ -212,7 +222,9 @@ public final class Registration {
     return sent == null || sent.equals(known) || Objects.equals(completed, known);
   }
 
-  /** Also where one of them has in it what the other refers to. */
+  /**
+ * Checks whether two schemas are the same, even if one inlines what the other references.
+ */
   private boolean isSame(
       SchemaContent known, SchemaContent sent, ParsedSchema parsed, @Nullable String normalized) {
     if (!known.type().equals(sent.type())) {
@@ -228,25 +240,28 @@ public final class Registration {
               && Set.copyOf(known.references()).equals(Set.copyOf(sent.references()))
               && other.normalized().equals(normalized));
     } catch (RegistryException _) {
-      return false; // Others may have written what cannot be read here.
+      return false; // Another registry may have written a schema that this one cannot parse.
     }
   }
 
   /**
-   * A schema in the way that a client asks for.
-   *
-   * @param format see {@link ParsedSchema#text(String)}
-   */
+ * Returns the text of a schema in the requested format.
+ * @param format see {@link ParsedSchema#text(String)}
+ */
   public String formatted(SchemaContent content, String format) {
     return schemas.parse(content, false).text(format);
   }
 
-  /** Why a subject would not take a schema as its next version; empty if it would. */
+  /**
+ * Returns the reasons why a subject would reject a schema as its next version; empty if it would accept it.
+ */
   public List<String> incompatibilities(String subject, Sent sent) {
     return incompatibilities(subject, sent, registry.versions(subject, false));
   }
 
-  /** The same, looking only at one version. */
+  /**
+ * Returns the reasons why a schema is incompatible with one version; empty if it is compatible.
+ */
   public List<String> incompatibilities(SchemaVersion version, Sent sent) {
     return incompatibilities(version.subject(), sent, List.of(version));
   }
@@ -297,7 +312,7 @@ public final class Registration {
         level.isTransitive ? versions.reversed() : List.of(versions.getLast())) {
       String with = "version %d (%s): ".formatted(each.version(), level);
       if (!each.content().type().equals(content.type())) {
-        reasons.add(with + "it is of type " + each.content().type());
+        reasons.add(with + "the existing schema has type " + each.content().type());
         continue;
       }
       ParsedSchema earlier;

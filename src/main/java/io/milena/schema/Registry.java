@@ -20,14 +20,12 @@ import org.pcollections.PSet;
 import org.pcollections.TreePMap;
 
 /**
- * All that the log says up to some place in it. Immutable.
- *
- * @param subjects versions by number, deleted ones among them, by subject
- * @param contexts which ids each context has given out
- * @param configs values of CONFIG records by subject
- * @param modes values of MODE records by subject
- * @param spellings by the key as it is written here, how others have written the same one:
- *     compaction keeps a record of each
+ * The state of the schema registry at some offset of its log. This class is immutable.
+ * @param subjects the versions of each subject by number, including soft-deleted ones
+ * @param contexts the IDs that each context has assigned
+ * @param configs the values of CONFIG records by subject
+ * @param modes the values of MODE records by subject
+ * @param spellings for each key in the form that Milena writes, the other forms in which it occurs in the log; compaction retains a record for each form
  */
 public record Registry(
     TreePMap<String, TreePMap<Integer, SchemaVersion>> subjects,
@@ -36,7 +34,9 @@ public record Registry(
     PMap<String, ObjectNode> modes,
     PMap<String, PSet<String>> spellings) {
 
-  /** What an empty log says. */
+  /**
+ * The state of an empty log.
+ */
   public static final Registry EMPTY =
       new Registry(
           TreePMap.empty(),
@@ -45,9 +45,13 @@ public record Registry(
           HashTreePMap.empty(),
           HashTreePMap.empty());
 
-  /** A version of a subject. */
+  /**
+ * Identifies a version of a subject.
+ */
   public record Place(String subject, int version) {
-    /** What its objects take of the heap, about. */
+    /**
+ * The approximate heap size of a version's objects, in bytes.
+ */
     private static final int BYTES = 300;
 
     private int length() {
@@ -56,24 +60,24 @@ public record Registry(
   }
 
   /**
-   * A schema that has an id.
-   *
-   * @param guid of the content
-   * @param places that have it, deleted ones among them
-   */
+ * A registered schema with its ID.
+ * @param guid the GUID of the content
+ * @param places the subject versions that use the schema, including soft-deleted ones
+ */
   public record Known(int id, SchemaContent content, UUID guid, PSet<Place> places) {}
 
   /**
-   * The ids of a context.
-   *
-   * @param highest ever given out, as far as the log knows
-   * @param textLength characters of all its schemas, and something for each version
-   */
+ * The schema IDs of a context.
+ * @param highest the highest ID ever assigned, according to the log
+ * @param textLength the total size of the context's schemas in characters, plus an overhead for each version
+ */
   public record Ids(
       PMap<Integer, Known> byId, PMap<UUID, PSet<Integer>> byGuid, int highest, long textLength) {
     static final Ids NONE = new Ids(HashTreePMap.empty(), HashTreePMap.empty(), 0, 0);
 
-    /** By their ids: an import may have brought a schema under several. */
+    /**
+ * Returns the schemas with a GUID, ordered by ID. An import may have registered one schema under several IDs.
+ */
     Stream<Known> with(UUID guid) {
       return byGuid.getOrDefault(guid, HashTreePSet.empty()).stream().sorted().map(byId::get);
     }
@@ -115,12 +119,11 @@ public record Registry(
   }
 
   /**
-   * Takes the next record of the log in. What this release does not know is passed over.
-   *
-   * @param value null for a tombstone
-   * @param timestampMs of the record
-   * @throws IllegalArgumentException when it cannot be read
-   */
+ * Returns the state after the next record of the log. Record types that this release does not know are ignored.
+ * @param value the record's value, or null for a tombstone
+ * @param timestampMs the record's timestamp
+ * @throws IllegalArgumentException if the record cannot be parsed
+ */
   public Registry apply(String key, @Nullable String value, long timestampMs) {
     JsonNode name;
     JsonNode said;
@@ -128,7 +131,7 @@ public record Registry(
       name = RecordFormat.parse(key);
       said = value == null ? null : RecordFormat.parse(value);
     } catch (JsonProcessingException wrong) {
-      throw new IllegalArgumentException("no JSON: " + wrong.getOriginalMessage(), wrong);
+      throw new IllegalArgumentException("invalid JSON: " + wrong.getOriginalMessage(), wrong);
     }
     String subject = Subjects.normal(name.path("subject").asText(Subjects.ALL));
     String type = name.path("keytype").asText();
@@ -226,7 +229,9 @@ public record Registry(
     return new Registry(subjects, contexts, newConfigs, newModes, spellings);
   }
 
-  /** An id that belongs to another text stays with that: whoever wrote the record came too late. */
+  /**
+ * Adds a version. If its ID already belongs to a different schema, the earlier record wins and this one is ignored.
+ */
   private Registry with(SchemaVersion version) {
     String context = Subjects.context(version.subject());
     Known known = ids(context).byId().get(version.id());
@@ -278,24 +283,32 @@ public record Registry(
     return contexts.getOrDefault(context, Ids.NONE);
   }
 
-  /** The schema with an id; empty when there is none. */
+  /**
+ * Returns the schema with the given ID; empty if there is none.
+ */
   public Optional<Known> schema(String context, int id) {
     return Optional.ofNullable(ids(context).byId().get(id));
   }
 
-  /** The schema that a key or value names. */
+  /**
+ * Returns the schema that a record's key or value refers to.
+ */
   public Optional<Known> schema(Envelope envelope) {
     UUID guid = envelope.guid();
     return guid == null ? schema(Subjects.DEFAULT_CONTEXT, envelope.id()) : schema(guid);
   }
 
-  /** The schema with a GUID, from any context, the default one first. */
+  /**
+ * Returns the schema with the given GUID from any context, preferring the default context.
+ */
   public Optional<Known> schema(UUID guid) {
     return Optional.ofNullable(ids(guid).firstEntry())
         .flatMap(first -> schema(first.getKey(), first.getValue()));
   }
 
-  /** The id that a GUID's schema has in each context that has it. */
+  /**
+ * Returns the ID of the schema with the given GUID in each context that has it.
+ */
   public SortedMap<String, Integer> ids(UUID guid) {
     SortedMap<String, Integer> found = new TreeMap<>();
     contexts.forEach((context, ids) ->
@@ -303,40 +316,49 @@ public record Registry(
     return found;
   }
 
-  /** The highest id of a context; 0 before the first. */
+  /**
+ * Returns the highest ID assigned in a context, or 0 if none has been assigned.
+ */
   public int highestId(String context) {
     return ids(context).highest();
   }
 
-  /** Characters of all schemas. */
+  /**
+ * Returns the total size of all schemas, in characters.
+ */
   public long textLength() {
     return contexts.values().stream().mapToLong(Ids::textLength).sum();
   }
 
-  /** The same for all settings and modes, which are counted anew for each call. */
+  /**
+ * Returns the total size of all settings and modes, in characters. It is recomputed on every call.
+ */
   public long settingsLength() {
     return Stream.concat(configs.values().stream(), modes.values().stream())
         .mapToLong(each -> Place.BYTES + each.toString().length())
         .sum();
   }
 
-  /** Versions of a subject in their order; none when there is no such subject. */
+  /**
+ * Returns the versions of a subject in ascending order; empty if the subject does not exist.
+ */
   public List<SchemaVersion> versions(String subject, boolean withDeleted) {
     Collection<SchemaVersion> all = subjects.getOrDefault(subject, TreePMap.empty()).values();
     return all.stream().filter(each -> withDeleted || !each.isDeleted()).toList();
   }
 
   /**
-   * The newest version, deleted or not, in which a subject, or the one that it is an alias of, has
-   * a schema.
-   */
+ * Returns the latest version, soft-deleted or not, under which a subject has the given schema. An alias is resolved first.
+ */
   public Optional<SchemaVersion> versionOf(String subject, Known schema) {
     return versions(meant(subject), true).reversed().stream()
         .filter(each -> each.id() == schema.id() && each.content().hasSameText(schema.content()))
         .findFirst();
   }
 
-  /** The subjects of other contexts that are called like one of the default context. */
+  /**
+ * Returns the subjects in other contexts that have the same name as a subject of the default context.
+ */
   public Stream<String> namesakes(String subject) {
     return contexts.keySet().stream()
         .sorted()
@@ -344,14 +366,18 @@ public record Registry(
         .filter(each -> !each.equals(subject) && subjects.containsKey(each));
   }
 
-  /** The subject that a name stands for: itself, unless it is configured as an alias. */
+  /**
+ * Resolves an alias. Returns the name itself if it is not configured as an alias.
+ */
   public String meant(String subject) {
     ObjectNode config = configs.get(subject);
     String alias = config == null ? "" : config.path("alias").asText("");
     return alias.isEmpty() ? subject : Subjects.within(Subjects.context(subject), alias);
   }
 
-  /** The newest version that is not deleted. */
+  /**
+ * Returns the latest version that is not deleted.
+ */
   public Optional<SchemaVersion> latest(String subject) {
     return Optional.ofNullable(subjects.get(subject)).stream()
         .flatMap(versions -> versions.descendingMap().values().stream())
@@ -360,11 +386,10 @@ public record Registry(
   }
 
   /**
-   * A version of a subject.
-   *
-   * @param version its number; {@code latest} or -1 for the newest that is not deleted
-   * @throws RegistryException when there is none
-   */
+ * Returns a version of a subject.
+ * @param version the version number, or {@code latest} or -1 for the latest version that is not deleted
+ * @throws RegistryException if there is no such version
+ */
   public SchemaVersion version(String subject, String version, boolean withDeleted) {
     List<SchemaVersion> versions = existing(subject, withDeleted);
     int number = number(version);
@@ -377,11 +402,10 @@ public record Registry(
   }
 
   /**
-   * The newest version of a subject whose metadata has these properties.
-   *
-   * @param values of the keys, in their order
-   * @throws RegistryException when there is none
-   */
+ * Returns the latest version of a subject whose metadata has the given properties.
+ * @param values the property values, in the order of {@code keys}
+ * @throws RegistryException if there is no such version
+ */
   public SchemaVersion withProperties(
       String subject, List<String> keys, List<String> values, boolean withDeleted) {
     return existing(subject, withDeleted).reversed().stream()
@@ -401,7 +425,9 @@ public record Registry(
             () -> new RegistryException(RegistryException.SCHEMA_NOT_FOUND, "Schema not found"));
   }
 
-  /** Reads a version's number, -1 for the newest. */
+  /**
+ * Parses a version number. Returns -1 for the latest version.
+ */
   static int number(String version) {
     if (version.equals("latest")) {
       return -1;
@@ -412,19 +438,18 @@ public record Registry(
         return number;
       }
     } catch (NumberFormatException _) {
-      // Said below.
+      // Reported below.
     }
     throw new RegistryException(
         RegistryException.INVALID_VERSION,
-        "The specified version '%s' is not a valid version id: say a number from 1 on, or latest"
+        "The specified version '%s' is not a valid version id: use a positive integer or 'latest'"
             .formatted(version));
   }
 
   /**
-   * Versions of a subject.
-   *
-   * @throws RegistryException when there is none
-   */
+ * Returns the versions of a subject.
+ * @throws RegistryException if it has none
+ */
   public List<SchemaVersion> existing(String subject, boolean withDeleted) {
     List<SchemaVersion> versions = versions(subject, withDeleted);
     if (versions.isEmpty()) {
@@ -435,10 +460,9 @@ public record Registry(
   }
 
   /**
-   * What a reference means.
-   *
-   * @throws RegistryException when it is not there
-   */
+ * Resolves a schema reference.
+ * @throws RegistryException if the referenced version does not exist
+ */
   SchemaVersion referred(SchemaReference reference) {
     try {
       return version(
@@ -451,7 +475,9 @@ public record Registry(
     }
   }
 
-  /** Ids of the schemas that refer to a version, from any context. */
+  /**
+ * Returns the IDs of the schemas, in any context, that reference a version.
+ */
   public List<Integer> referringTo(SchemaVersion version, boolean withDeleted) {
     return subjects.values().stream()
         .flatMap(versions -> versions.values().stream())
@@ -463,13 +489,17 @@ public record Registry(
         .toList();
   }
 
-  /** The mode that a subject itself has. */
+  /**
+ * Returns the subject-level mode, if one is set.
+ */
   public Optional<Mode> ownMode(String subject) {
     return Optional.ofNullable(modes.get(subject))
         .flatMap(value -> Mode.of(value.path("mode").asText()));
   }
 
-  /** The mode that counts. */
+  /**
+ * Returns the effective mode of a subject.
+ */
   public Mode mode(String subject) {
     Optional<Mode> ofContext =
         ownMode(Subjects.allOfContext(subject)).or(() -> ownMode(Subjects.GLOBAL));

@@ -1,27 +1,43 @@
 package io.milena.schema;
 
-/** A request that the registry refuses, with the code that Confluent's API has for the reason. */
+/**
+ * Thrown when the registry rejects a request. It carries the error code of Confluent's API.
+ */
 public final class RegistryException extends RuntimeException {
 
-  /** No such subject. */
+  /**
+ * The subject does not exist.
+ */
   public static final int SUBJECT_NOT_FOUND = 40401;
 
-  /** No such version of a subject. */
+  /**
+ * The subject has no such version.
+ */
   public static final int VERSION_NOT_FOUND = 40402;
 
-  /** No such schema. */
+  /**
+ * The schema does not exist.
+ */
   public static final int SCHEMA_NOT_FOUND = 40403;
 
-  /** The subject is deleted already, if not for good. */
+  /**
+ * The subject is already soft-deleted.
+ */
   public static final int SUBJECT_SOFT_DELETED = 40404;
 
-  /** What is deleted for good has to be deleted before. */
+  /**
+ * A subject must be soft-deleted before it is deleted permanently.
+ */
   public static final int SUBJECT_NOT_SOFT_DELETED = 40405;
 
-  /** The version is deleted already, if not for good. */
+  /**
+ * The version is already soft-deleted.
+ */
   public static final int VERSION_SOFT_DELETED = 40406;
 
-  /** What is deleted for good has to be deleted before. */
+  /**
+ * A version must be soft-deleted before it is deleted permanently.
+ */
   public static final int VERSION_NOT_SOFT_DELETED = 40407;
 
   /** The subject has no compatibility level of its own. */
@@ -30,43 +46,67 @@ public final class RegistryException extends RuntimeException {
   /** The subject has no mode of its own. */
   public static final int NO_OWN_MODE = 40409;
 
-  /** The schema does not go with earlier versions. */
+  /**
+ * The schema is incompatible with earlier versions.
+ */
   public static final int INCOMPATIBLE = 409;
 
-  /** A schema that cannot be read, or refers to what is not there. */
+  /**
+ * The schema cannot be parsed, or references a schema that does not exist.
+ */
   public static final int INVALID_SCHEMA = 42201;
 
-  /** No number of a version. */
+  /**
+ * The version number is invalid.
+ */
   public static final int INVALID_VERSION = 42202;
 
-  /** No compatibility level. */
+  /**
+ * The compatibility level is invalid.
+ */
   public static final int INVALID_COMPATIBILITY = 42203;
 
-  /** No mode. */
+  /**
+ * The mode is invalid.
+ */
   public static final int INVALID_MODE = 42204;
 
-  /** The mode does not permit it. */
+  /**
+ * The current mode does not permit the operation.
+ */
   public static final int NOT_PERMITTED = 42205;
 
-  /** Other schemas refer to it. */
+  /**
+ * The schema is referenced by other schemas.
+ */
   public static final int REFERENCED = 42206;
 
-  /** The id belongs to another schema, or the schema has another id. */
+  /**
+ * The ID belongs to a different schema, or the schema has a different ID.
+ */
   public static final int OTHER_ID = 42207;
 
-  /** No name of a subject. */
+  /**
+ * The subject name is invalid.
+ */
   public static final int INVALID_SUBJECT = 42208;
 
-  /** The schema, or all of them together, would be too large. */
+  /**
+ * The schema, or the total of all schemas, would exceed the size limit.
+ */
   public static final int TOO_LARGE = 42209;
 
   /** The context still has subjects. */
   public static final int CONTEXT_NOT_EMPTY = 42211;
 
-  /** The log cannot be written to. */
+  /**
+ * Writing to the registry's log failed.
+ */
   public static final int STORE_FAILED = 50001;
 
-  /** Too much is asked at once. */
+  /**
+ * There are too many concurrent requests.
+ */
   public static final int BUSY = 503;
 
   private static final long serialVersionUID = 1;
@@ -74,19 +114,23 @@ public final class RegistryException extends RuntimeException {
   private final int code;
 
   /**
-   * @param message what is refused and why
-   */
+ * @param message what was rejected and why
+ */
   public RegistryException(int code, String message) {
     super(message, null, false, false);
     this.code = code;
   }
 
-  /** Status of HTTP, or that with two digits that say more. */
+  /**
+ * Returns the error code: an HTTP status, optionally followed by two more specific digits.
+ */
   public int code() {
     return code;
   }
 
-  /** Status of HTTP. */
+  /**
+ * Returns the HTTP status.
+ */
   public int status() {
     return code < 1000 ? code : code / 100;
   }

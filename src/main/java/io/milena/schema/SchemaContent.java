@@ -6,11 +6,10 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an id stands for: the same content has the same id throughout a context.
- *
- * @param type such as AVRO
- * @param metadata as it was sent; null for none
- * @param ruleSet as it was sent, for clients to execute; null for none
+ * The content that a schema ID identifies. Equal content has the same ID throughout a context.
+ * @param type the schema type, such as AVRO
+ * @param metadata the metadata as submitted, or null
+ * @param ruleSet the rules as submitted, which clients execute, or null
  */
 public record SchemaContent(
     String type,
@@ -19,14 +18,18 @@ public record SchemaContent(
     @Nullable JsonNode metadata,
     @Nullable JsonNode ruleSet) {
 
-  /** The type of schemas that do not say which they are. */
+  /**
+ * The default schema type.
+ */
   public static final String AVRO = "AVRO";
 
   public SchemaContent {
     references = List.copyOf(references);
   }
 
-  /** Characters of its text, references, metadata and rules. */
+  /**
+ * Returns the total length of the text, references, metadata and rules, in characters.
+ */
   public int length() {
     return text.length()
         + references.toString().length()
@@ -44,7 +47,9 @@ public record SchemaContent(
     return type.equals(other.type) && text.equals(other.text);
   }
 
-  /** With the references of a schema that a subject has: names without a context are of its own. */
+  /**
+ * Returns a copy in which references without a context are qualified with the subject's context.
+ */
   SchemaContent of(String subject) {
     String context = Subjects.context(subject);
     return context.equals(Subjects.DEFAULT_CONTEXT) || references.isEmpty()

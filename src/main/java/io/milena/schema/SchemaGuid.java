@@ -12,8 +12,7 @@ import java.util.TreeSet;
 import java.util.UUID;
 
 /**
- * What a schema is known by in every registry: the MD5 of all that is in it, in the order in which
- * Confluent's clients take it.
+ * Computes the GUID that identifies a schema in every registry: the MD5 hash of its content, in the order that Confluent's clients use.
  */
 public final class SchemaGuid {
 
@@ -29,7 +28,9 @@ public final class SchemaGuid {
     }
   }
 
-  /** The GUID of a schema. */
+  /**
+ * Returns the GUID of a schema.
+ */
   public static UUID of(SchemaContent content) {
     SchemaGuid guid = new SchemaGuid();
     guid.add(content.text());
@@ -60,7 +61,9 @@ public final class SchemaGuid {
     hash.update(text.getBytes(StandardCharsets.UTF_8));
   }
 
-  /** Fields by their names, each with its text or its texts. */
+  /**
+ * Hashes the fields of an object in name order, each followed by its value or values.
+ */
   private void fields(JsonNode object) {
     TreeMap<String, JsonNode> fields = new TreeMap<>();
     object.properties().forEach(each -> fields.put(each.getKey(), each.getValue()));

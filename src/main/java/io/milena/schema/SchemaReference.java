@@ -1,9 +1,8 @@
 package io.milena.schema;
 
 /**
- * A schema that another one is built on.
- *
- * @param name by which the other one calls it: a full type name in Avro
- * @param version of the subject; -1 for the newest, until it is registered
+ * A reference from one schema to another.
+ * @param name the name that the referencing schema uses; in Avro, a fully qualified type name
+ * @param version the version of the subject; -1 means the latest and is resolved on registration
  */
 public record SchemaReference(String name, String subject, int version) {}

@@ -12,8 +12,7 @@ import org.apache.kafka.common.header.Header;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a topic asks of the records of one batch. Versions that are deleted, but not for good,
- * count: consumers still find them.
+ * Applies a topic's schema validation to the records of one batch. Soft-deleted versions are accepted, because consumers can still look them up.
  */
 public final class SchemaRule implements RecordInspection.Rule {
 
@@ -30,7 +29,9 @@ public final class SchemaRule implements RecordInspection.Rule {
     this.parts = asked.stream().map(Part::new).toList();
   }
 
-  /** Whether a record was refused that a newer state of the registry might let pass. */
+  /**
+ * Returns whether a record was rejected that a newer state of the registry might accept.
+ */
   public boolean hasMissedSchemas() {
     return hasMissedSchemas;
   }
@@ -53,14 +54,18 @@ public final class SchemaRule implements RecordInspection.Rule {
     return null;
   }
 
-  /** The keys, or the values. Most have the schema of the one before. */
+  /**
+ * Validates either the keys or the values. It caches the last schema, because most records have the same schema as the previous one.
+ */
   private final class Part {
     private final SchemaValidation asked;
     private @Nullable Envelope last;
     private Registry.@Nullable Known schema;
     private @Nullable Codec codec;
 
-    /** That is known to have the schema. */
+    /**
+ * A subject under which the cached schema is known to be registered.
+ */
     private @Nullable String subject;
 
     Part(SchemaValidation asked) {
@@ -70,7 +75,7 @@ public final class SchemaRule implements RecordInspection.Rule {
     @Nullable String fault(ByteBuffer bytes, Header[] headers) {
       Envelope envelope = Envelope.of(bytes, headers, asked.isKey()).orElse(null);
       if (envelope == null) {
-        return "names no schema: write it with a serializer that uses the schema registry";
+        return "has no schema ID: write it with a serializer that uses the schema registry";
       }
       if (last == null
           || last.id() != envelope.id()
@@ -83,7 +88,7 @@ public final class SchemaRule implements RecordInspection.Rule {
       try {
         return schema == null ? missed(envelope, "") : fault(envelope, schema);
       } catch (InvalidPayloadException wrong) {
-        return "does not go with schema " + envelope.schema() + ": " + wrong.getMessage();
+        return "does not match schema " + envelope.schema() + ": " + wrong.getMessage();
       }
     }
 
@@ -111,7 +116,7 @@ public final class SchemaRule implements RecordInspection.Rule {
 
     private String missed(Envelope envelope, String where) {
       hasMissedSchemas = true;
-      return "names schema " + envelope.schema() + ", which is not registered" + where;
+      return "refers to schema " + envelope.schema() + ", which is not registered" + where;
     }
   }
 }

@@ -2,11 +2,10 @@ package io.milena.schema;
 
 /**
  * A version of a subject.
- *
- * @param subject with its context, if that is not the default one
- * @param id of the content in the subject's context
- * @param isDeleted whether only those find it who know its id, or ask for deleted ones
- * @param timestampMs when its record was written, in milliseconds since 1970
+ * @param subject the subject name, qualified with its context unless that is the default context
+ * @param id the ID of the content in the subject's context
+ * @param isDeleted whether the version is soft-deleted, and thus visible only by ID or to requests that include deleted versions
+ * @param timestampMs the time its record was written, in milliseconds since the epoch
  */
 public record SchemaVersion(
     String subject,

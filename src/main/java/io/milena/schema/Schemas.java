@@ -8,13 +8,17 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/** Reads schemas, with those of the registry that they refer to. */
+/**
+ * Parses schemas together with the registered schemas that they reference.
+ */
 public final class Schemas {
 
   private static final int REFERENCES_DEEP_MAX = 100;
   private static final int REFERENCES_MAX = 1_000;
 
-  /** Characters of all schemas that one refers to. */
+  /**
+ * The maximum total size of the schemas that one schema references, in characters.
+ */
   private static final int REFERRED_MAX = 4_000_000;
 
   private final Registry registry;
@@ -24,11 +28,10 @@ public final class Schemas {
   }
 
   /**
-   * Reads a schema.
-   *
-   * @param isNew whether everything in it has to be right
-   * @throws RegistryException when it is none, or refers to what is not there
-   */
+ * Parses a schema.
+ * @param isNew whether to apply the strict checks for new schemas
+ * @throws RegistryException if the schema is invalid or references a schema that does not exist
+ */
   ParsedSchema parse(SchemaContent content, boolean isNew) {
 
     try {
@@ -41,10 +44,9 @@ public final class Schemas {
   }
 
   /**
-   * All that a schema refers to, each behind what it refers to itself, and once.
-   *
-   * @throws RegistryException when something is not there, or it is too much
-   */
+ * Returns all direct and transitive references of a schema. Each appears once, after its own references.
+ * @throws RegistryException if a reference is missing or a limit is exceeded
+ */
   public List<Referred> referred(SchemaContent content) {
     List<Referred> referred = new ArrayList<>();
     collect(content, new HashSet<>(), referred, 0);
@@ -57,11 +59,11 @@ public final class Schemas {
   private void collect(
       SchemaContent content, Set<Registry.Place> seen, List<Referred> referred, int depth) {
     if (depth > REFERENCES_DEEP_MAX || seen.size() > REFERENCES_MAX) {
-      throw tooMuch("%d schemas, or %d levels".formatted(REFERENCES_MAX, REFERENCES_DEEP_MAX));
+      throw tooMuch("%d schemas or %d levels".formatted(REFERENCES_MAX, REFERENCES_DEEP_MAX));
     }
     for (SchemaReference each : content.references()) {
       SchemaVersion version = registry.referred(each);
-      // Imports, and logs that others have written, may have circles.
+      // Imports and logs written by other registries may contain cycles.
       if (seen.add(new Registry.Place(version.subject(), version.version()))) {
         collect(version.content(), seen, referred, depth + 1);
         referred.add(new Referred(each.name(), version.content().text()));
@@ -72,6 +74,6 @@ public final class Schemas {
   private static RegistryException tooMuch(String limit) {
     return new RegistryException(
         RegistryException.INVALID_SCHEMA,
-        "Invalid schema: what it refers to has more than " + limit);
+        "Invalid schema: its references exceed the limit of " + limit);
   }
 }

@@ -12,9 +12,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The settings of a subject, as {@code /config} has them.
- *
- * @param json not to be changed
+ * The settings of a subject, as exposed by {@code /config}.
+ * @param json the settings; must not be modified
  */
 public record SubjectConfig(ObjectNode json) {
 
@@ -36,12 +35,16 @@ public record SubjectConfig(ObjectNode json) {
           Map.entry("defaultRuleSet", JsonNodeType.OBJECT),
           Map.entry("overrideRuleSet", JsonNodeType.OBJECT));
 
-  /** Those that a subject itself has. */
+  /**
+ * Returns the subject-level settings, if there are any.
+ */
   public static Optional<SubjectConfig> own(Registry registry, String subject) {
     return Optional.ofNullable(registry.configs().get(subject)).map(SubjectConfig::known);
   }
 
-  /** Those that count: each is the subject's, its context's, or that of all. */
+  /**
+ * Returns the effective settings. Each comes from the subject, or else its context, or else the global configuration.
+ */
   public static SubjectConfig of(Registry registry, String subject) {
     ObjectNode all = RecordFormat.object().put(LEVEL, CompatibilityLevel.BACKWARD.name());
     for (String each : List.of(Subjects.GLOBAL, Subjects.allOfContext(subject), subject)) {
@@ -51,10 +54,9 @@ public record SubjectConfig(ObjectNode json) {
   }
 
   /**
-   * Those that a client sets, which calls the level {@code compatibility}.
-   *
-   * @throws RegistryException for a wrong value
-   */
+ * Parses the settings in a request body, where the level is named {@code compatibility}.
+ * @throws RegistryException if a value is invalid
+ */
   public static SubjectConfig sent(JsonNode body) {
     body.forEachEntry((name, value) -> {
       JsonNodeType type = FIELDS.get(name);
@@ -87,7 +89,9 @@ public record SubjectConfig(ObjectNode json) {
     return new SubjectConfig(json);
   }
 
-  /** As a client sets them. */
+  /**
+ * Returns the settings in the format of a request body.
+ */
   public ObjectNode asSent() {
     ObjectNode sent = json.deepCopy();
     return json.has(LEVEL) ? sent.set("compatibility", sent.remove(LEVEL)) : sent;
@@ -96,7 +100,7 @@ public record SubjectConfig(ObjectNode json) {
   private static RegistryException invalid(String what, String name, List<?> choices) {
     return new RegistryException(
         RegistryException.INVALID_COMPATIBILITY,
-        "Invalid compatibility %s '%s': say one of %s".formatted(what, name, choices));
+        "Invalid compatibility %s '%s': use one of %s".formatted(what, name, choices));
   }
 
   private static SubjectConfig known(JsonNode value) {
@@ -124,7 +128,9 @@ public record SubjectConfig(ObjectNode json) {
     return json.path("normalize").asBoolean();
   }
 
-  /** Only versions for which this is the same have to be compatible. */
+  /**
+ * Returns the compatibility group of a schema. Only versions in the same group must be compatible.
+ */
   String group(SchemaContent content) {
     JsonNode metadata = content.metadata();
     return metadata == null
@@ -132,17 +138,23 @@ public record SubjectConfig(ObjectNode json) {
         : metadata.path("properties").path(json.path("compatibilityGroup").asText()).asText();
   }
 
-  /** A schema's metadata over the default, and under what overrides it. */
+  /**
+ * Merges the default metadata, a schema's own metadata and the override, in increasing precedence.
+ */
   @Nullable JsonNode metadata(@Nullable JsonNode own) {
     return merged(merged(json.get("defaultMetadata"), own), json.get("overrideMetadata"));
   }
 
-  /** The same for its rules. */
+  /**
+ * Merges the default rules, a schema's own rules and the override, in increasing precedence.
+ */
   @Nullable JsonNode ruleSet(@Nullable JsonNode own) {
     return merged(merged(json.get("defaultRuleSet"), own), json.get("overrideRuleSet"));
   }
 
-  /** Objects field by field; lists are joined, where a rule replaces the one of its name. */
+  /**
+ * Merges objects field by field and concatenates lists. A rule replaces an earlier rule of the same name.
+ */
   private static @Nullable JsonNode merged(@Nullable JsonNode under, @Nullable JsonNode over) {
     if (under instanceof ObjectNode lower && over instanceof ObjectNode upper) {
       ObjectNode both = lower.deepCopy();

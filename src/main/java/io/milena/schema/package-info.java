@@ -1,7 +1,5 @@
 /**
- * The rules of a schema registry: what its log says, which schemas a subject takes, and what
- * deletion, compatibility and modes mean. Records are those of Confluent's Schema Registry, so that
- * a copy of its topic is a registry here, and the other way round.
+ * The core logic of the schema registry: the state built from its log, schema registration, deletion, compatibility and modes. The records have the format of Confluent's Schema Registry, so a copy of either registry's topic works with the other.
  */
 @NullMarked
 package io.milena.schema;

@@ -25,7 +25,9 @@ final class AvroToJson implements AvroLogicalType.Input {
 
   private static final JsonFactory JSON = new JsonFactory();
 
-  /** A byte that is no letter takes six characters. */
+  /**
+ * The length of a byte's JSON escape sequence, in characters.
+ */
   private static final int ESCAPED = 6;
 
   private final BinaryDecoder in;
@@ -61,7 +63,7 @@ final class AvroToJson implements AvroLogicalType.Input {
         value(schema);
       }
       if (!in.isEnd()) {
-        throw new InvalidPayloadException(in.remainingBytes() + " bytes are left over at its end");
+        throw new InvalidPayloadException(in.remainingBytes() + " unexpected bytes follow the end of the payload");
       }
     } catch (IOException
         | AvroRuntimeException
@@ -69,7 +71,7 @@ final class AvroToJson implements AvroLogicalType.Input {
         | InvalidPayloadException wrong) {
       String place = out.getOutputContext().pathAsPointer().toString();
       throw new InvalidPayloadException(
-          (wrong instanceof EOFException ? "it ends too early" : wrong.getMessage())
+          (wrong instanceof EOFException ? "the payload is truncated" : wrong.getMessage())
               + (place.isEmpty() ? "" : ", at " + place));
     }
   }
@@ -178,7 +180,7 @@ final class AvroToJson implements AvroLogicalType.Input {
   public byte[] readFixed(long count) throws IOException {
     if (count < 0 || count > in.remainingBytes()) {
       throw new InvalidPayloadException(
-          "it claims %d bytes where %d are left".formatted(count, in.remainingBytes()));
+          "invalid length %d with %d bytes remaining".formatted(count, in.remainingBytes()));
     }
     byte[] bytes = new byte[(int) count];
     in.readFixed(bytes);
@@ -188,7 +190,7 @@ final class AvroToJson implements AvroLogicalType.Input {
   private static <T> T chosen(List<T> choices, int index) {
     if (index < 0 || index >= choices.size()) {
       throw new InvalidPayloadException(
-          "it has choice %d where there are %d".formatted(index, choices.size()));
+          "index %d is out of range for %d choices".formatted(index, choices.size()));
     }
     return choices.get(index);
   }

@@ -1,27 +1,30 @@
 package io.milena.schema.payload;
 
 /**
- * What reading or writing one key or value may cost, in about the bytes that it takes unpacked. A
- * few bytes can claim a billion empty records.
+ * Limits the cost of reading or writing one key or value. The cost is roughly the decoded size in bytes. Without a limit, a few bytes could declare a billion empty records.
  */
 final class Budget {
 
-  /** As Protobuf's library has it. */
+  /**
+ * The same limit as in the Protobuf library.
+ */
   private static final int DEPTH_MAX = 100;
 
   private static final long BASE = 256 * 1024;
   private static final long PER_BYTE = 1024;
   private static final long MAX = 32 * 1024 * 1024;
 
-  /** What a value costs however small it is. */
+  /**
+ * The minimum cost of a value.
+ */
   static final int VALUE = 8;
 
   private long left;
   private int depth;
 
   /**
-   * @param size of what is read, in bytes
-   */
+ * @param size the size of the input, in bytes
+ */
   Budget(int size) {
     left = Math.min(MAX, BASE + PER_BYTE * size);
   }
@@ -29,15 +32,17 @@ final class Budget {
   void spend(long cost) {
     left -= cost;
     if (left < 0) {
-      throw new InvalidPayloadException("it is too large when it is unpacked");
+      throw new InvalidPayloadException("the payload is too large when decoded");
     }
   }
 
-  /** A record, list or map begins. */
+  /**
+ * Records the start of a nested record, list or map.
+ */
   void enter() {
     if (++depth > DEPTH_MAX) {
       left = -1;
-      throw new InvalidPayloadException("it is nested more than " + DEPTH_MAX + " deep");
+      throw new InvalidPayloadException("the payload is nested more than " + DEPTH_MAX + " levels deep");
     }
   }
 
@@ -45,7 +50,9 @@ final class Budget {
     depth--;
   }
 
-  /** Whether it is of no use to try anything else. */
+  /**
+ * Returns whether the budget is exhausted, so that trying alternatives is pointless.
+ */
   boolean isSpent() {
     return left < 0;
   }

@@ -9,16 +9,14 @@ import io.milena.schema.type.ParsedSchema;
 import io.milena.schema.type.ProtobufSchema;
 
 /**
- * Reads and writes payloads of one schema; of a Protobuf file, those of one message. What does not
- * go with it is an {@link InvalidPayloadException}. Any thread.
+ * Reads and writes the payloads of one schema or, for Protobuf, of one message type. A payload that does not match the schema causes an {@link InvalidPayloadException}. Implementations are thread-safe.
  */
 public sealed interface Codec permits AvroCodec, JsonCodec, ProtobufCodec {
 
   /**
-   * For a schema; of a Protobuf file, for its first message.
-   *
-   * @param clock by which validation gives up
-   */
+ * Returns the codec for a schema. For Protobuf, it is the codec of the first message in the file.
+ * @param clock the clock for validation timeouts
+ */
   static Codec of(ParsedSchema schema, Clock clock) {
     try {
       return switch (schema) {
@@ -35,15 +33,18 @@ public sealed interface Codec permits AvroCodec, JsonCodec, ProtobufCodec {
   }
 
   /**
-   * What subjects may be named after: the full name of the record or message, or the title of a
-   * JSON Schema.
-   */
+ * Returns the name that subject name strategies use: the full name of the record or message, or the title of a JSON Schema.
+ */
   String name();
 
-  /** A payload as one line of JSON, as Avro's and Protobuf's specifications map it. */
+  /**
+ * Converts a payload to one line of JSON, using the mapping in the Avro or Protobuf specification.
+ */
   String toJson(byte[] payload);
 
-  /** The payload that JSON stands for. */
+  /**
+ * Converts JSON to a payload.
+ */
   byte[] fromJson(String json);
 
   /**
@@ -55,10 +56,14 @@ public sealed interface Codec permits AvroCodec, JsonCodec, ProtobufCodec {
     return this;
   }
 
-  /** Returns if a payload goes with the schema. */
+  /**
+ * Validates a payload against the schema, and throws if it does not match.
+ */
   void validate(byte[] payload);
 
-  /** For another message of the same Protobuf file, by its name with or without the package. */
+  /**
+ * Returns the codec for another message of the same Protobuf file, given its name with or without the package.
+ */
   default Codec message(String name) {
     throw new InvalidPayloadException("only Protobuf schemas have messages to choose from");
   }

@@ -8,20 +8,19 @@ import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a key or value names its schema, in Confluent's wire format: the byte 0 and an id of four
- * bytes, or the byte 1 and a GUID of sixteen; then, for Protobuf, which message of the file it is.
- * That stands before the payload, or in a header.
- *
- * @param id in the default context; -1 where there is a GUID
- * @param rest what follows the id or GUID
- * @param apart the payload, where the rest is a header's
+ * The schema identifier of a key or value in Confluent's wire format: the magic byte 0 and a 4-byte ID, or the magic byte 1 and a 16-byte GUID. For Protobuf, the message indexes follow. The identifier either precedes the payload or is in a record header.
+ * @param id the schema ID in the default context, or -1 if there is a GUID
+ * @param rest the bytes after the ID or GUID
+ * @param apart the payload if the identifier is in a header, otherwise null
  */
 public record Envelope(int id, @Nullable UUID guid, ByteBuffer rest, @Nullable ByteBuffer apart) {
 
   private static final byte WITH_ID = 0;
   private static final byte WITH_GUID = 1;
 
-  /** A payload with what reads it. */
+  /**
+ * A payload and the codec that reads it.
+ */
   public record Payload(Codec codec, ByteBuffer bytes) {
 
     /** See {@link Codec#toJson}. */
@@ -36,10 +35,9 @@ public record Envelope(int id, @Nullable UUID guid, ByteBuffer rest, @Nullable B
   }
 
   /**
-   * That of a key or value; empty if it names no schema.
-   *
-   * @param bytes from position to limit, which stay as they are
-   */
+ * Parses the envelope of a key or value. Returns empty if it has no schema identifier.
+ * @param bytes the key or value; its position and limit are not changed
+ */
   public static Optional<Envelope> of(ByteBuffer bytes, Header[] headers, boolean isKey) {
     String name = header(isKey);
     for (int i = headers.length - 1; i >= 0; i--) {
@@ -50,7 +48,9 @@ public record Envelope(int id, @Nullable UUID guid, ByteBuffer rest, @Nullable B
     return read(bytes.slice(), null);
   }
 
-  /** Name of the header that it may be in. */
+  /**
+ * Returns the name of the header that may carry the schema identifier.
+ */
   public static String header(boolean isKey) {
     return isKey ? "__key_schema_id" : "__value_schema_id";
   }
@@ -67,15 +67,16 @@ public record Envelope(int id, @Nullable UUID guid, ByteBuffer rest, @Nullable B
   }
 
   /**
-   * A key or value with the id of its schema before it.
-   *
-   * @throws InvalidPayloadException when the JSON does not go with the schema
-   */
+ * Encodes UTF-8 JSON as a key or value that is prefixed with its schema ID.
+ * @throws InvalidPayloadException if the JSON does not match the schema
+ */
   public static byte[] write(int id, Codec codec, ByteBuffer json) {
     return write(id, codec, JsonCodec.text(json.duplicate()));
   }
 
-  /** The same for JSON that is text already. */
+  /**
+ * Encodes a JSON string as a key or value that is prefixed with its schema ID.
+ */
   public static byte[] write(int id, Codec codec, String json) {
     return wrap(id, codec, codec.fromJson(json));
   }
@@ -92,18 +93,19 @@ public record Envelope(int id, @Nullable UUID guid, ByteBuffer rest, @Nullable B
   }
 
   /**
-   * What is in it.
-   *
-   * @param codec of the schema that it names
-   * @throws InvalidPayloadException when it names a message that the schema lacks
-   */
+ * Returns the payload.
+ * @param codec the codec of the schema that this envelope identifies
+ * @throws InvalidPayloadException if the message indexes do not match a message of the schema
+ */
   public Payload open(Codec codec) {
     ByteBuffer in = rest.slice();
     Codec chosen = codec instanceof ProtobufCodec protobuf ? protobuf.at(in) : codec;
     return new Payload(chosen, apart == null ? in : apart);
   }
 
-  /** The id or GUID, for messages. */
+  /**
+ * Returns the ID or GUID as text for error messages.
+ */
   public String schema() {
     return guid == null ? Integer.toString(id) : guid.toString();
   }

@@ -1,11 +1,15 @@
 package io.milena.schema.payload;
 
-/** A key or value that does not go with its schema, or has none that can be used. */
+/**
+ * Thrown when a key or value does not match its schema, or has no usable schema.
+ */
 public final class InvalidPayloadException extends RuntimeException {
 
   private static final long serialVersionUID = 1;
 
-  /** Libraries quote whole values. */
+  /**
+ * Messages are truncated to this length, because libraries quote entire values.
+ */
   private static final int MESSAGE_MAX = 400;
 
   private final String reason;

@@ -12,13 +12,19 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
-/** Payloads of a JSON Schema. They are shown whether they are valid or not. */
+/**
+ * The codec for a JSON Schema. Payloads are converted to JSON without being validated against the schema.
+ */
 record JsonCodec(String name, JsonValidator validator, Clock clock) implements Codec {
 
-  /** Alternatives within alternatives take exponential time. */
+  /**
+ * The validation timeout. Nested alternatives take exponential time.
+ */
   private static final long NANOS_MAX = TimeUnit.SECONDS.toNanos(5);
 
-  /** How Avro and Protobuf write numbers that JSON lacks. */
+  /**
+ * The strings that Avro and Protobuf use for numbers that JSON cannot represent.
+ */
   static final Set<String> NOT_FINITE = Set.of("NaN", "Infinity", "-Infinity");
 
   static JsonNode tree(String json) {
@@ -33,7 +39,7 @@ record JsonCodec(String name, JsonValidator validator, Clock clock) implements C
     try {
       return StandardCharsets.UTF_8.newDecoder().decode(utf8).toString();
     } catch (CharacterCodingException _) {
-      throw new InvalidPayloadException("a text is not in UTF-8");
+      throw new InvalidPayloadException("a string is not valid UTF-8");
     }
   }
 
@@ -41,7 +47,7 @@ record JsonCodec(String name, JsonValidator validator, Clock clock) implements C
   public String toJson(byte[] payload) {
     String json = text(ByteBuffer.wrap(payload));
     var _ = tree(json);
-    // JSON has line breaks between its tokens only.
+    // In JSON, line breaks occur only between tokens.
     return json.replace('\n', ' ').replace('\r', ' ').strip();
   }
 

@@ -15,10 +15,7 @@ import org.apache.avro.util.internal.Accessor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hands JSON to Avro's encoder. Beside Avro's JSON encoding it takes what people write, which the
- * library's decoder does not: unions without the name of the branch, and records without the fields
- * that have defaults. In {@linkplain Codec#readable readable} JSON, logical types are converted
- * too.
+ * Converts JSON to Avro's binary encoding. Besides Avro's JSON encoding, it accepts hand-written forms that the library's decoder rejects: unions without the branch name, and records that omit fields with defaults. In {@linkplain Codec#readable readable} JSON, logical types are converted too.
  */
 final class JsonToAvro {
 
@@ -59,7 +56,9 @@ final class JsonToAvro {
     }
   }
 
-  /** Without a look at what is in it. */
+  /**
+ * Checks whether a value has the right type, without checking nested values.
+ */
   private static boolean fits(Schema schema, JsonNode value) {
     return switch (schema.getType()) {
       case NULL -> value.isNull();

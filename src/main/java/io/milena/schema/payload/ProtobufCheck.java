@@ -18,13 +18,13 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Looks a message through before Protobuf's library builds it, which takes a hundred times the
- * bytes of empty messages, and takes a field of the wrong type for one that it does not know.
- * Numbers that the schema lacks pass, as Protobuf wants it.
+ * Checks a message before the Protobuf library builds it. The library needs a hundred times the encoded size for empty messages, and treats a field of the wrong type as an unknown field. Field numbers that are not in the schema are accepted, as Protobuf requires.
  */
 final class ProtobufCheck {
 
-  /** What an object of the library's takes, in bytes. */
+  /**
+ * The heap size of one of the library's message objects, in bytes.
+ */
   private static final int MESSAGE = 160;
 
   private static final int FIELD = 32;
@@ -37,8 +37,8 @@ final class ProtobufCheck {
   private final Budget budget;
 
   /**
-   * @param size of what is looked at, in bytes
-   */
+ * @param size the size of the input, in bytes
+ */
   ProtobufCheck(TypeRegistry types, int size) {
     this.types = types;
     this.budget = new Budget(size);
@@ -67,7 +67,7 @@ final class ProtobufCheck {
     for (FieldDescriptor each : type.getFields()) {
       budget.spend((long) Budget.VALUE + each.getJsonName().length());
       if (each.isRequired() && !seen.get(each.getIndex())) {
-        throw new InvalidPayloadException(each.getFullName() + " is required, and missing");
+        throw new InvalidPayloadException(each.getFullName() + " is required but missing");
       }
     }
     budget.leave();
@@ -88,7 +88,7 @@ final class ProtobufCheck {
 
   private static void skip(int tag, CodedInputStream in) throws IOException {
     if (!in.skipField(tag)) {
-      throw new InvalidPayloadException("a group ends that has not begun");
+      throw new InvalidPayloadException("an end-group tag has no matching start-group tag");
     }
   }
 
@@ -127,9 +127,8 @@ final class ProtobufCheck {
   }
 
   /**
-   * Looks at the JSON of a message: numbers may be in quotes there, where nobody has seen how large
-   * they are.
-   */
+ * Checks the JSON form of a message. Numbers may be quoted there, in which case the JSON parser has not limited their size.
+ */
   void json(Descriptor type, JsonNode value) {
     budget.enter();
     budget.spend(MESSAGE + (long) Budget.VALUE * type.getFields().size());

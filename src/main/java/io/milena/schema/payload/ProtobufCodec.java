@@ -19,9 +19,8 @@ import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.common.utils.internals.ByteUtils;
 
 /**
- * Payloads of a Protobuf message.
- *
- * @param types what an {@code Any} can hold: the messages of the file and of those that it imports
+ * The codec for a Protobuf message type.
+ * @param types the types that an {@code Any} can hold: the messages of the file and of its imports
  * @param isReadable whether the JSON is that of {@link ReadableProtobuf}
  */
 record ProtobufCodec(Descriptor type, TypeRegistry types, boolean isReadable) implements Codec {
@@ -53,15 +52,14 @@ record ProtobufCodec(Descriptor type, TypeRegistry types, boolean isReadable) im
         .map(each -> new ProtobufCodec(each, types, isReadable))
         .orElseThrow(() ->
             new InvalidPayloadException(
-                "the schema has no message %s, but %s"
+                "the schema has no message %s; its messages are %s"
                     .formatted(
                         name, file.getMessageTypes().stream().map(Descriptor::getName).toList())));
   }
 
   /**
-   * Reads which message is meant: a count, then as many indexes, each within the last. None is the
-   * first message.
-   */
+ * Reads the message indexes and returns the codec of that message. They consist of a count and that many indexes, each into the previous message. A count of zero selects the first message.
+ */
   ProtobufCodec at(ByteBuffer in) {
     try {
       List<Descriptor> choices = type.getFile().getMessageTypes();
@@ -72,11 +70,13 @@ record ProtobufCodec(Descriptor type, TypeRegistry types, boolean isReadable) im
       }
       return new ProtobufCodec(chosen, types, isReadable);
     } catch (BufferUnderflowException | IllegalArgumentException | IndexOutOfBoundsException _) {
-      throw new InvalidPayloadException("its message indexes name no message of the schema");
+      throw new InvalidPayloadException("the message indexes do not match any message of the schema");
     }
   }
 
-  /** What {@link #at} reads. */
+  /**
+ * Returns the message indexes that {@link #at} reads.
+ */
   byte[] indexes() {
     List<Integer> path = new ArrayList<>();
     for (Descriptor each = type; each != null; each = each.getContainingType()) {
@@ -109,8 +109,8 @@ record ProtobufCodec(Descriptor type, TypeRegistry types, boolean isReadable) im
           .omittingInsignificantWhitespace()
           .print(DynamicMessage.parseFrom(type, payload));
     } catch (InvalidProtocolBufferException | RuntimeException wrong) {
-      // Such as a time beyond the year 9999, or a message that only has the name of one of
-      // Google's.
+      // For example, a timestamp after the year 9999, or a message that only shares its name with a
+      // well-known type.
       throw new InvalidPayloadException(String.valueOf(wrong.getMessage()));
     }
   }

@@ -1,7 +1,5 @@
 /**
- * Keys and values as Confluent's serializers write them: to JSON, from JSON, and whether they go
- * with their schema. Both records and schemas come from strangers, so time and memory are bounded
- * whatever they claim.
+ * Keys and values in the format of Confluent's serializers: conversion to and from JSON, and validation against a schema. Both records and schemas are untrusted, so time and memory are bounded regardless of the sizes that they declare.
  */
 @NullMarked
 package io.milena.schema.payload;

@@ -8,8 +8,7 @@ import org.apache.avro.util.internal.Accessor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts beforehand what Avro's library would do, which has no limits: records that each use the
- * one before twice cost it 2^n steps, or messages.
+ * Estimates the work of an Avro library call in advance, because the library has no limits. A chain of n records that each use the previous one twice costs it 2^n steps or messages.
  */
 final class AvroEffort {
 
@@ -21,7 +20,9 @@ final class AvroEffort {
   private long steps;
   private long messages;
 
-  /** Whether one more default can be checked. */
+  /**
+ * Returns whether one more default value can be checked within the limit.
+ */
   boolean allowsDefault(Schema schema, @Nullable JsonNode value) {
     if (++steps > STEPS_MAX || value == null) {
       return steps <= STEPS_MAX;
@@ -44,7 +45,9 @@ final class AvroEffort {
     };
   }
 
-  /** Whether two schemas can be compared. */
+  /**
+ * Returns whether two schemas can be compared within the limits.
+ */
   boolean allowsComparison(Schema reader, Schema writer) {
     var _ = messages(reader, writer);
     return !isSpent();
@@ -54,7 +57,9 @@ final class AvroEffort {
     return steps > STEPS_MAX || messages > MESSAGES_MAX;
   }
 
-  /** How many incompatibilities the library may keep for a pair. */
+  /**
+ * Returns how many incompatibilities the library may retain for a pair of schemas.
+ */
   private long messages(Schema reader, Schema writer) {
     steps++;
     if (isSpent()) {
@@ -77,7 +82,7 @@ final class AvroEffort {
       return writer.getTypes().stream().mapToLong(each -> messages(reader, each)).sum();
     }
     if (reader.isUnion()) {
-      // Of its branches only whether one fits is passed on.
+      // For a reader's union, the library reports only whether any branch matches.
       return Math.min(
           1, reader.getTypes().stream().mapToLong(each -> messages(each, writer)).sum());
     }
@@ -95,7 +100,7 @@ final class AvroEffort {
                   })
                   .sum();
           case ENUM -> {
-            // One message may list them all.
+            // A single message may list all symbols.
             if (!reader.getEnumSymbols().equals(writer.getEnumSymbols())) {
               messages += writer.getEnumSymbols().stream().mapToLong(String::length).sum();
             }

@@ -16,14 +16,16 @@ import org.apache.avro.NameValidator;
 import org.apache.avro.Schema;
 import org.apache.avro.util.internal.Accessor;
 
-/** A schema of Avro's. */
+/**
+ * A parsed Avro schema.
+ */
 public record AvroSchema(Schema schema, String text) implements ParsedSchema {
 
   private static final int NAME_MAX = 500;
   private static final JsonFactory JSON =
       JsonFactory.builder().enable(JsonReadFeature.ALLOW_JAVA_COMMENTS).build();
 
-  @SuppressWarnings("deprecation") // Nothing else writes a schema without what it refers to.
+  @SuppressWarnings("deprecation") // No other method prints a schema without its references.
   static AvroSchema parse(String text, List<Referred> referred, boolean isNew)
       throws InvalidSchemaException {
     // The referenced schemas may have been imported with names that the specification forbids.
@@ -59,7 +61,9 @@ public record AvroSchema(Schema schema, String text) implements ParsedSchema {
     }
   }
 
-  /** A namespace is written once, and Avro puts it before the name of each type in it. */
+  /**
+ * Returns the text after checking the length of its names. A namespace is written once, but Avro prefixes it to the name of every type in it.
+ */
   private static String withShortNames(String text) throws InvalidSchemaException {
     try (JsonParser json = JSON.createParser(text)) {
       while (json.nextToken() != null) {
@@ -69,7 +73,7 @@ public record AvroSchema(Schema schema, String text) implements ParsedSchema {
         }
       }
     } catch (IOException _) {
-      // Avro says what is wrong with it.
+      // Avro's parser reports the syntax error.
     }
     return text;
   }
@@ -84,11 +88,11 @@ public record AvroSchema(Schema schema, String text) implements ParsedSchema {
             .toList()) {
       JsonNode value = Accessor.defaultValue(each);
       if (!effort.allowsDefault(each.schema(), value)) {
-        throw new InvalidSchemaException("its defaults are too intricate to be checked");
+        throw new InvalidSchemaException("the default values are too complex to validate");
       }
       if (!each.schema().isValidDefault(value)) {
         throw new InvalidSchemaException(
-            "Invalid default for field %s: %s is no %s"
+            "Invalid default for field %s: %s is not a valid %s"
                 .formatted(each.name(), value, each.schema().getFullName()));
       }
     }
@@ -117,10 +121,10 @@ public record AvroSchema(Schema schema, String text) implements ParsedSchema {
         return AvroIncompatibilities.of(schema, written);
       }
     } catch (StackOverflowError _) {
-      // Said below.
+      // Reported below.
     } catch (RuntimeException ambiguous) {
       return List.of(String.valueOf(ambiguous.getMessage()));
     }
-    return List.of("the schemas are too intricate to be compared");
+    return List.of("the schemas are too complex to compare");
   }
 }

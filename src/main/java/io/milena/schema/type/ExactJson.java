@@ -11,8 +11,7 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import java.math.BigDecimal;
 
 /**
- * Reads JSON of strangers: numbers keep every digit, and what would be dear to hold or to compute
- * with is refused.
+ * Parses untrusted JSON. Numbers keep their full precision, and input that would be expensive to store or to compute with is rejected.
  */
 public final class ExactJson {
 
@@ -21,7 +20,9 @@ public final class ExactJson {
 
   private static final int DEPTH_MAX = 500;
 
-  /** A tree of so many takes up to 25 MB. */
+  /**
+ * A tree with this many tokens takes up to 25 MB.
+ */
   private static final int TOKENS_MAX = 500_000;
 
   private static final JsonMapper JSON =
@@ -40,7 +41,9 @@ public final class ExactJson {
 
   private ExactJson() {}
 
-  /** The one value that a text is. */
+  /**
+ * Parses a text that consists of exactly one JSON value.
+ */
   public static JsonNode read(String text) throws JsonProcessingException {
     try {
       JsonNode value = JSON.readValue(text, JsonNode.class);
@@ -51,18 +54,22 @@ public final class ExactJson {
     }
   }
 
-  /** With the fields of all objects by their names. */
+  /**
+ * Returns the JSON with the fields of every object sorted by name.
+ */
   static String sorted(String json) {
     try {
       return JSON.writer()
           .with(JsonNodeFeature.WRITE_PROPERTIES_SORTED)
           .writeValueAsString(read(json));
     } catch (JsonProcessingException _) {
-      return json; // Avro's parser takes more than this one.
+      return json; // Avro's parser is more lenient than this one.
     }
   }
 
-  /** Whether a text is a number that is cheap to compute with. */
+  /**
+ * Returns whether a text is a number that is cheap to compute with.
+ */
   public static boolean isModestNumber(String text) {
     try {
       return text.length() <= StreamReadConstraints.DEFAULT_MAX_NUM_LEN

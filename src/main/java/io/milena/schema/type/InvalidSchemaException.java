@@ -1,13 +1,15 @@
 package io.milena.schema.type;
 
-/** A text that is no schema, or refers to what is not there. */
+/**
+ * Thrown when a schema is malformed or has an unresolved reference.
+ */
 public final class InvalidSchemaException extends Exception {
 
   private static final long serialVersionUID = 1;
 
   /**
-   * @param why without naming the type
-   */
+ * @param why the reason, which should not mention the schema type
+ */
   InvalidSchemaException(String why) {
     super(why);
   }

@@ -15,8 +15,7 @@ import java.util.Set;
 import java.util.function.Function;
 
 /**
- * A JSON Schema of any draft. What it refers to is looked for in itself and among the schemas that
- * it was registered with, and never fetched.
+ * A parsed JSON Schema of any draft. References are resolved within the schema and the schemas that it was registered with, and are never fetched.
  */
 public record JsonSchema(JsonNode root, String text, List<JsonSchema.Document> referred)
     implements ParsedSchema {
@@ -24,15 +23,16 @@ public record JsonSchema(JsonNode root, String text, List<JsonSchema.Document> r
   private static final Set<String> TYPES =
       Set.of("string", "number", "integer", "object", "array", "boolean", "null");
 
-  /** Keywords whose values have schemas as their fields. */
+  /**
+ * The keywords whose values are maps of schemas.
+ */
   private static final Set<String> MAPS =
       Set.of("properties", "patternProperties", "definitions", "$defs", "dependentSchemas");
 
   /**
-   * A schema that others refer to.
-   *
-   * @param name by which they call it
-   */
+ * A referenced schema.
+ * @param name the name by which it is referenced
+ */
   public record Document(String name, JsonNode root) {}
 
   static JsonSchema parse(String text, List<Referred> referred, boolean isNew)
@@ -49,7 +49,7 @@ public record JsonSchema(JsonNode root, String text, List<JsonSchema.Document> r
       Optional<String> unresolved = schema.resources().unresolvedReference();
       if (unresolved.isPresent()) {
         throw new InvalidSchemaException(
-            "$ref \"%s\" is neither in the schema nor among its references; nothing is fetched from elsewhere"
+            "$ref \"%s\" is neither in the schema nor among its references; remote references are not fetched"
                 .formatted(unresolved.get()));
       }
     }
@@ -63,12 +63,14 @@ public record JsonSchema(JsonNode root, String text, List<JsonSchema.Document> r
         return root;
       }
     } catch (JsonProcessingException wrong) {
-      throw new InvalidSchemaException("it is no JSON: " + wrong.getOriginalMessage());
+      throw new InvalidSchemaException("invalid JSON: " + wrong.getOriginalMessage());
     }
-    throw new InvalidSchemaException("it is neither an object nor a truth value");
+    throw new InvalidSchemaException("a schema must be an object or a boolean");
   }
 
-  /** How many instructions its patterns may come to, which its length does not tell. */
+  /**
+ * Returns an upper bound on the instructions that the schema's patterns compile to, which the length of its text does not indicate.
+ */
   public long patternInstructions() {
     return BoundedPatterns.sizeIn(root)
         + referred.stream().map(Document::root).mapToLong(BoundedPatterns::sizeIn).sum();
@@ -92,18 +94,20 @@ public record JsonSchema(JsonNode root, String text, List<JsonSchema.Document> r
     return CanonicalSchema.of(resources());
   }
 
-  /** Looks at what comparisons rely on. */
+  /**
+ * Validates the keywords that compatibility checks rely on.
+ */
   private void check(JsonNode schema, String path) throws InvalidSchemaException {
     if (schema.isBoolean()) {
       return;
     }
-    require(schema.isObject(), path, "it is neither an object nor a truth value");
+    require(schema.isObject(), path, "a schema must be an object or a boolean");
     for (Map.Entry<String, JsonNode> field : schema.properties()) {
       String keyword = field.getKey();
       JsonNode value = field.getValue();
       String place = path + "/" + keyword;
       if (MAPS.contains(keyword)) {
-        require(value.isObject(), place, "it is no object");
+        require(value.isObject(), place, "must be an object");
         for (Map.Entry<String, JsonNode> each : value.properties()) {
           check(each.getValue(), place + "/" + each.getKey());
         }
@@ -124,15 +128,15 @@ public record JsonSchema(JsonNode root, String text, List<JsonSchema.Document> r
     switch (keyword) {
       case "type" -> {
         for (JsonNode each : value.isArray() ? value : List.of(value)) {
-          require(TYPES.contains(each.asText()), place, "there is no type " + each);
+          require(TYPES.contains(each.asText()), place, "unknown type " + each);
         }
       }
-      case "enum" -> require(value.isArray(), place, "it is no list");
-      case "pattern" -> require(value.isTextual(), place, "it is no text");
+      case "enum" -> require(value.isArray(), place, "must be an array");
+      case "pattern" -> require(value.isTextual(), place, "must be a string");
       case "maxLength", "minLength", "maxItems", "minItems", "maxProperties", "minProperties" ->
-          require(value.isNumber() && value.asLong() >= 0, place, "it is no count");
+          require(value.isNumber() && value.asLong() >= 0, place, "must be a non-negative number");
       case "maximum", "minimum", "multipleOf" ->
-          require(value.isNumber(), place, "it is no number");
+          require(value.isNumber(), place, "must be a number");
       default -> {
         // The meta-schema covers the other keywords.
       }

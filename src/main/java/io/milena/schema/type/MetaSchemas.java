@@ -9,12 +9,16 @@ import java.util.concurrent.atomic.AtomicInteger;
 /** Checks JSON Schemas against the meta-schema of their draft. */
 final class MetaSchemas {
 
-  /** Some thousand properties; what comes behind them is not looked at. */
+  /**
+ * Enough for a few thousand properties. Anything beyond that is not checked.
+ */
   private static final int STEPS_MAX = 50_000;
 
   private MetaSchemas() {}
 
-  /** One that names no draft may be of the seventh or, as many are, of the fourth. */
+  /**
+ * Validates a schema. One that declares no draft may conform to draft 7 or, as many do, to draft 4.
+ */
   static void check(JsonNode schema) throws InvalidSchemaException {
     Optional<Draft> named = Draft.declaredBy(schema);
     Optional<String> fault = fault(schema, named.orElse(Draft.V7));

@@ -2,20 +2,22 @@ package io.milena.schema.type;
 
 import java.util.List;
 
-/** A schema that was read, with those that it refers to. Immutable. */
+/**
+ * A parsed schema together with the schemas that it references. Implementations are immutable.
+ */
 public sealed interface ParsedSchema permits AvroSchema, JsonSchema, ProtobufSchema {
 
-  /** What can be read. */
+  /**
+ * The supported schema types.
+ */
   List<String> TYPES = List.of("JSON", "PROTOBUF", "AVRO");
 
   /**
-   * Reads a schema.
-   *
-   * @param type one of {@link #TYPES}
-   * @param referred each behind those that it refers to itself
-   * @param isNew whether everything in it has to be right: older schemas may come from times when
-   *     nobody looked
-   */
+ * Parses a schema.
+ * @param type one of {@link #TYPES}
+ * @param referred the referenced schemas, each after its own references
+ * @param isNew whether to apply the strict checks; existing schemas may have been registered without them
+ */
   static ParsedSchema of(String type, String text, List<Referred> referred, boolean isNew)
       throws InvalidSchemaException {
     try {
@@ -23,45 +25,47 @@ public sealed interface ParsedSchema permits AvroSchema, JsonSchema, ProtobufSch
         case "AVRO" -> AvroSchema.parse(text, referred, isNew);
         case "PROTOBUF" -> ProtobufSchema.parse(text, referred, isNew);
         case "JSON" -> JsonSchema.parse(text, referred, isNew);
-        default -> throw new InvalidSchemaException("this node takes " + String.join(", ", TYPES));
+        default -> throw new InvalidSchemaException("the supported schema types are " + String.join(", ", TYPES));
       };
     } catch (StackOverflowError _) {
-      throw new InvalidSchemaException("it is nested too deeply");
+      throw new InvalidSchemaException("the schema is nested too deeply");
     } catch (RuntimeException wrong) {
-      // The libraries have no exception of their own for all that a stranger's text can be.
+      // The libraries throw arbitrary runtime exceptions on untrusted input.
       throw new InvalidSchemaException(String.valueOf(wrong.getMessage()));
     }
   }
 
-  /** In the one way to write it, without the schemas that it refers to. */
+  /**
+ * Returns the canonical text, without the referenced schemas.
+ */
   String text();
 
   /**
-   * In another way to write it.
-   *
-   * @param format {@code resolved}: Avro with what it refers to put in; {@code serialized}:
-   *     Protobuf as a descriptor in Base64; {@code ignore_extensions}: Protobuf without extensions
-   *     and custom options. Whatever else is asked for, the text
-   */
+ * Returns the text in another format.
+ * @param format {@code resolved} for Avro with its references inlined, {@code serialized} for a Base64-encoded Protobuf descriptor, or {@code ignore_extensions} for Protobuf without extensions and custom options. Any other value returns the canonical text
+ */
   default String text(String format) {
     return text();
   }
 
-  /** Its text with all in one order whose order means nothing. */
+  /**
+ * Returns the text with all parts whose order is insignificant in a fixed order.
+ */
   String normalized();
 
-  /** The same for two schemas of a type that differ only in where, or how, their parts stand. */
+  /**
+ * Returns a text that is equal for two schemas of the same type that differ only in where or how their parts are written.
+ */
   String whole();
 
   /**
-   * Why readers with this schema do not understand what was written with another of its type; empty
-   * if they do.
-   */
+ * Returns the reasons why this schema cannot read data written with another schema of the same type; empty if it can.
+ */
   List<String> incompatibilities(ParsedSchema writer);
 
   /**
-   * The same, taking it that open JSON Schemas were not used for properties that they did not name.
-   */
+ * Returns the incompatibilities under the assumption that data written with an open JSON Schema has no undeclared properties.
+ */
   default List<String> lenientIncompatibilities(ParsedSchema writer) {
     return incompatibilities(writer);
   }

@@ -96,7 +96,7 @@ final class ProtobufComparison {
     String before = writer.schema.file().getPackageName();
     String now = reader.schema.file().getPackageName();
     if (!Objects.equals(before, now)) {
-      return List.of("the package %s is %s now".formatted(before, now));
+      return List.of("the package changed from %s to %s".formatted(before, now));
     }
     try {
       for (String name : writer.own) {
@@ -110,7 +110,7 @@ final class ProtobufComparison {
       return List.of("the schemas are nested too deeply to be compared");
     }
     return steps > STEPS_MAX
-        ? List.of("the schemas are too intricate to be compared")
+        ? List.of("the schemas are too complex to compare")
         : differences;
   }
 
@@ -161,7 +161,7 @@ final class ProtobufComparison {
         || (isMessage
             && (isResolved != reader.messages.containsKey(read)
                 || !(isMap || written.equals(read))))) {
-      differ("%s: %s is %s now".formatted(field, describe(before), describe(now)));
+      differ("%s: the type changed from %s to %s".formatted(field, describe(before), describe(now)));
     } else if (isMap
         && !writer.isEntry(written)
         && !Set.of(1, 2).containsAll(writer.fields(written).keySet())) {
@@ -172,7 +172,7 @@ final class ProtobufComparison {
         && (before.getLabel() == Label.LABEL_REPEATED)
             != (now.getLabel() == Label.LABEL_REPEATED)) {
       // Repeated numbers may be packed, which a singular field cannot read.
-      differ("%s: it is repeated in one of them only".formatted(field));
+      differ("%s: the field is repeated in only one of the schemas".formatted(field));
     }
   }
 
@@ -208,12 +208,12 @@ final class ProtobufComparison {
       String oneof = isInOneof(each) ? before.getOneofDecl(each.getOneofIndex()).getName() : null;
       FieldDescriptorProto other = present.get(each.getNumber());
       if (other == null && remaining.contains(oneof)) {
-        differ("%s: the oneof %s has lost a member".formatted(name, oneof));
+        differ("%s: a field was removed from the oneof %s".formatted(name, oneof));
       } else if (other != null && isInOneof(other)) {
         String origin = oneof == null ? "field " + each.getNumber() : "oneof " + oneof;
         if (!origins.computeIfAbsent(other.getOneofIndex(), _ -> origin).equals(origin)) {
           differ(
-              "%s: the oneof %s has members that did not exclude each other"
+              "%s: the oneof %s contains fields that were not mutually exclusive before"
                   .formatted(name, now.getOneofDecl(other.getOneofIndex()).getName()));
         }
       }

@@ -71,24 +71,26 @@ final class ProtobufDescriptorReader {
   }
 
   /**
-   * @param declared custom options; others are left out
-   */
+ * @param declared the known custom options; other custom options are omitted
+ */
   static String text(byte[] descriptor, ExtensionRegistry declared) throws InvalidSchemaException {
     try {
       FileDescriptorProto file = FileDescriptorProto.parseFrom(descriptor, declared);
       if (file.hasEdition() && !file.getSyntax().startsWith("proto")) {
-        throw new InvalidSchemaException("it is of an edition: proto2 and proto3 are known here");
+        throw new InvalidSchemaException("Protobuf editions are not supported: use proto2 or proto3");
       }
       if (file.hasName() || file.getMessageTypeCount() + file.getEnumTypeCount() > 0) {
         return new ProtobufDescriptorReader(file, false).file();
       }
     } catch (InvalidProtocolBufferException _) {
-      // Said below.
+      // Reported below.
     }
-    throw new InvalidSchemaException("it is neither text nor a descriptor");
+    throw new InvalidSchemaException("the schema is neither Protobuf text nor a serialized descriptor");
   }
 
-  /** With imports by their names, and fields by their numbers. */
+  /**
+ * Prints a file with its imports sorted by name and its fields sorted by number.
+ */
   static String sorted(FileDescriptorProto file) {
     return new ProtobufDescriptorReader(file, true).file();
   }
@@ -171,7 +173,7 @@ final class ProtobufDescriptorReader {
     Map<Integer, List<FieldDescriptorProto>> choices = new LinkedHashMap<>();
     for (FieldDescriptorProto each : fields) {
       DescriptorProto entry = entries.get(each.getTypeName());
-      // An optional field of proto3 has a choice of its own, which nobody sees.
+      // A proto3 optional field has a synthetic oneof, which is not printed.
       if (each.hasOneofIndex() && !each.getProto3Optional()) {
         choices.computeIfAbsent(each.getOneofIndex(), _ -> new ArrayList<>()).add(each);
       } else if (entry == null) {

@@ -60,8 +60,8 @@ final class ProtobufDescriptorWriter {
   private boolean isComplete = true;
 
   /**
-   * @param declared custom options; others are left out
-   */
+ * @param declared the known custom options; other custom options are omitted
+ */
   ProtobufDescriptorWriter(ProtobufSchema schema, ExtensionRegistry declared) {
     this.schema = schema;
     this.declared = declared;
@@ -263,7 +263,9 @@ final class ProtobufDescriptorWriter {
     return "." + schema.resolve(type, scope).orElse(type.replaceFirst("^\\.", ""));
   }
 
-  /** Without underscores, each letter behind one a capital. */
+  /**
+ * Converts a name to camel case: removes each underscore and capitalizes the letter after it.
+ */
   static String jsonName(String name) {
     StringBuilder camel = new StringBuilder();
     for (int i = 0; i < name.length(); i++) {

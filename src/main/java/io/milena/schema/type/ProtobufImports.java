@@ -22,13 +22,17 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Links a Protobuf file with those that it imports: its references, and what every client has. */
+/**
+ * Links a Protobuf file with its imports, which are either registered references or files that are built into every client.
+ */
 final class ProtobufImports {
 
   private static final Pattern BUILT_IN =
       Pattern.compile("(google/protobuf|google/type|confluent|confluent/types?)/\\w+\\.proto");
 
-  /** At most those on the class path. */
+  /**
+ * A cache of the parsed built-in files, bounded by the files on the class path.
+ */
   private static final Map<String, ProtoFileElement> READ = new ConcurrentHashMap<>();
 
   private final ProtobufSchema root;
@@ -40,14 +44,18 @@ final class ProtobufImports {
     linked.put("google/protobuf/descriptor.proto", DescriptorProtos.getDescriptor());
   }
 
-  /** Whether clients import a file without registering it. */
+  /**
+ * Returns whether clients import the file without registering it.
+ */
   static boolean isBuiltIn(String name) {
     return BUILT_IN.matcher(name).matches();
   }
 
-  /** Such a file, if it is here. */
+  /**
+ * Returns a built-in file, if it is on the class path.
+ */
   static Optional<ProtoFileElement> builtIn(String name) {
-    // Clients in Python and JavaScript call the directory "types".
+    // The Python and JavaScript clients name the directory "types".
     return isBuiltIn(name)
         ? Optional.ofNullable(
             READ.computeIfAbsent(name.replace("/types/", "/type/"), ProtobufImports::resource))
@@ -60,7 +68,7 @@ final class ProtobufImports {
           ? null
           : ProtobufSchema.read(new String(in.readAllBytes(), StandardCharsets.UTF_8));
     } catch (IOException | InvalidSchemaException _) {
-      return null; // Whoever uses one of its types is told that it is not there.
+      return null; // A schema that uses one of its types fails with an unknown-type error.
     }
   }
 
@@ -68,13 +76,15 @@ final class ProtobufImports {
     return link("default", root);
   }
 
-  /** The custom options that the file and its imports declare, as far as they can be linked. */
+  /**
+ * Returns the custom options declared by the file and its imports, as far as they can be linked.
+ */
   ExtensionRegistry options() {
     List<FileDescriptor> files = new ArrayList<>();
     try {
       files.add(link());
     } catch (InvalidSchemaException _) {
-      // Who reads or writes a record by it is told.
+      // The error is reported when a record is read or written with this schema.
     }
     files.addAll(linked.values());
     ExtensionRegistry declared = ExtensionRegistry.newInstance();

@@ -43,7 +43,9 @@ public record ProtobufSchema(
   /** The highest field number. The parser also reads the word {@code max} as this number. */
   static final int NUMBER_MAX = (1 << 29) - 1;
 
-  /** A package is written once, and stands in memory once for each type. */
+  /**
+ * Limits memory use: a package name is written once, but stored once for each type.
+ */
   private static final int FULL_NAME_MAX = 500;
 
   private static final int TYPES_MAX = 20_000;
@@ -59,7 +61,7 @@ public record ProtobufSchema(
       throws InvalidSchemaException {
     ProtobufSchema plain =
         ofSource(source(text, ExtensionRegistry.getEmptyRegistry()), referred, isNew);
-    // Only now is it known which custom options a descriptor can have.
+    // The custom options that a descriptor can have are known only after the first parse.
     return plain.text.equals(text)
         ? plain
         : ofSource(source(text, new ProtobufImports(plain).options()), referred, false);
@@ -96,7 +98,9 @@ public record ProtobufSchema(
     }
   }
 
-  /** Clients in Python and JavaScript send a descriptor in Base64. */
+  /**
+ * Returns the source text. The Python and JavaScript clients send a Base64-encoded descriptor instead, which is converted.
+ */
   private static String source(String text, ExtensionRegistry declared)
       throws InvalidSchemaException {
     byte[] descriptor;
@@ -131,14 +135,18 @@ public record ProtobufSchema(
     }
   }
 
-  /** Names of the files that one imports, those last that it passes on. */
+  /**
+ * Returns the names of the files that a file imports, with public imports last.
+ */
   static List<String> imports(ProtoFileElement file) {
     return Stream.of(file.getImports(), file.getWeakImports(), file.getPublicImports())
         .flatMap(List::stream)
         .toList();
   }
 
-  /** One of the files that this imports, directly or not. */
+  /**
+ * Parses a file that this file imports directly or transitively.
+ */
   ProtobufSchema imported(String source) throws InvalidSchemaException {
     return parse(source, List.of(), false).knowing(types);
   }
@@ -149,7 +157,9 @@ public record ProtobufSchema(
     return new ProtobufSchema(file, text, referred, imported, all);
   }
 
-  /** The file as Protobuf's library needs it for reading and writing messages. */
+  /**
+ * Returns the linked descriptor, which the Protobuf library needs to read and write messages.
+ */
   public FileDescriptor descriptor() throws InvalidSchemaException {
     return new ProtobufImports(this).link();
   }
@@ -176,7 +186,7 @@ public record ProtobufSchema(
     for (TypeElement each : types) {
       if (prefix.length() + each.getName().length() > FULL_NAME_MAX || target.size() > TYPES_MAX) {
         throw new IllegalArgumentException(
-            "it may have %d types, with full names of %d characters"
+            "a schema may have at most %d types, with full names of at most %d characters"
                 .formatted(TYPES_MAX, FULL_NAME_MAX));
       }
       target.put(prefix + each.getName(), each);
@@ -184,7 +194,9 @@ public record ProtobufSchema(
     }
   }
 
-  /** Messages of this very file by full name. */
+  /**
+ * Returns the messages declared in this file, by full name.
+ */
   Map<String, MessageElement> messages() {
     Map<String, TypeElement> own = new TreeMap<>();
     index(prefix(file), file.getTypes(), own);
@@ -197,7 +209,9 @@ public record ProtobufSchema(
     return messages;
   }
 
-  /** Fields of a message, those of its choices among them. */
+  /**
+ * Returns the fields of a message, including those in oneofs.
+ */
   static List<FieldElement> fields(MessageElement message) {
     return Stream.concat(
             message.getFields().stream(),
@@ -206,16 +220,17 @@ public record ProtobufSchema(
   }
 
   /**
-   * The full name of a type.
-   *
-   * @param scope full name of the message that names it
-   * @return empty for what is neither here nor imported
-   */
+ * Resolves a type name to its full name.
+ * @param scope the full name of the message that uses the type
+ * @return empty if the type is neither declared nor imported
+ */
   Optional<String> resolve(String name, String scope) {
     return resolve(name, scope, types::containsKey);
   }
 
-  /** The same for whatever has full names: from the innermost scope outward. */
+  /**
+ * Resolves any name by searching from the innermost scope outward.
+ */
   static Optional<String> resolve(String name, String scope, Predicate<String> isThere) {
     if (name.startsWith(".")) {
       return Optional.of(name.substring(1)).filter(isThere);
@@ -252,22 +267,24 @@ public record ProtobufSchema(
     for (FieldElement field : fields(message)) {
       if (!taken.add(field.getTag()) || !taken.add(field.getName())) {
         throw new InvalidSchemaException(
-            "%s has two fields %s = %d".formatted(name, field.getName(), field.getTag()));
+            "%s has a duplicate field name or number: %s = %d".formatted(name, field.getName(), field.getTag()));
       }
       if (field.getTag() < 1 || field.getTag() > NUMBER_MAX) {
         throw new InvalidSchemaException(
-            "%s.%s has the number %d".formatted(name, field.getName(), field.getTag()));
+            "%s.%s has the invalid field number %d".formatted(name, field.getName(), field.getTag()));
       }
       if (ProtobufType.parts(field.getType()).stream()
           .anyMatch(each -> !ProtobufType.isScalar(each) && resolve(each, name).isEmpty())) {
         throw new InvalidSchemaException(
-            "%s.%s is of the type %s, which is not there"
+            "%s.%s has the unknown type %s"
                 .formatted(name, field.getName(), field.getType()));
       }
     }
   }
 
-  /** Clients in Python and JavaScript ask for a descriptor. */
+  /**
+ * Returns the text in another format. The Python and JavaScript clients request a descriptor.
+ */
   @Override
   public String text(String format) {
     return switch (format) {
@@ -278,7 +295,9 @@ public record ProtobufSchema(
     };
   }
 
-  /** Confluent's own options stay: by them its converters know decimals and small integers. */
+  /**
+ * Returns the text without extensions. Confluent's own options are retained, because its converters use them to recognize decimals and small integers.
+ */
   private String withoutExtensions() {
     try {
       ExtensionRegistry kept =
@@ -289,7 +308,7 @@ public record ProtobufSchema(
       plain.getMessageTypeBuilderList().forEach(ProtobufSchema::clearExtensions);
       return ProtobufDescriptorReader.text(plain.build().toByteArray(), kept);
     } catch (InvalidSchemaException _) {
-      return text; // Others may have written what has no descriptor.
+      return text; // Another registry may have written a schema that has no valid descriptor.
     }
   }
 
@@ -312,7 +331,9 @@ public record ProtobufSchema(
     return writer.isComplete() ? ProtobufDescriptorReader.sorted(descriptor) : text;
   }
 
-  /** Without comments. */
+  /**
+ * Returns the file without comments, followed by its references.
+ */
   @Override
   public String whole() {
     Stream<String> lines =

@@ -1,8 +1,7 @@
 package io.milena.schema.type;
 
 /**
- * A schema that others refer to.
- *
- * @param name by which they call it
+ * A schema that another schema references.
+ * @param name the name by which it is referenced
  */
 public record Referred(String name, String text) {}

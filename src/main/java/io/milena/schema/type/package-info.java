@@ -1,6 +1,5 @@
 /**
- * Kinds of schemas: how their texts are read, when two are the same, and whether one reads what was
- * written with another.
+ * The schema types (Avro, Protobuf and JSON Schema): parsing, equality and compatibility checks.
  */
 @NullMarked
 package io.milena.schema.type;
