@@ -5,7 +5,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.apache.kafka.common.utils.Utils;
 
-/** Makes one sentence of a stack trace, with the remedy where one is known. */
+/**
+ * Summarizes a stack trace in one sentence, followed by the remedy if one is known.
+ */
 public final class Causes {
 
   private static final int LENGTH_MAX = 400;
@@ -32,22 +34,19 @@ public final class Causes {
                   + " value.converter.schemas.enable = false (for keys: key.converter)"),
           new Remedy(
               "cannot have null schema",
-              "This sink needs records with keys and schemas: let the source write them, and leave"
-                  + " schemas.enable on at both ends"),
+              "This sink needs records with keys and schemas: configure the source to write them, and keep schemas.enable = true on both sides"),
           new Remedy(
               "no longer available on the server|Could not find first log file",
-              "The database has dropped the log that was to be read next: 'bin/milena connect"
-                  + " reset' copies everything anew"),
+              "The database has purged the log that the connector needs next: run 'bin/milena connect reset' to copy everything again"),
           new Remedy(
               "history topic.* missing",
-              "Set snapshot.mode = recovery if no table has changed since, or copy everything anew"
-                  + " by 'bin/milena connect reset'"),
+              "Set snapshot.mode = recovery if no table schema has changed since, or run 'bin/milena connect reset' to copy everything again"),
           new Remedy(
               INCOMPATIBLE,
               "Once the subject's readers can"
                   + " handle the change, set its compatibility to NONE (PUT /config/SUBJECT at the"
                   + " registry), run 'bin/milena connect restart NAME', and restore the setting."
-                  + " Skipping is no remedy: it drops every record that has the new schema"),
+                  + " Skipping does not help: it drops every record that has the new schema"),
           new Remedy(
               TOO_LARGE,
               "Raise both limits above the record's size: first the topic's ('bin/milena topics"
@@ -57,21 +56,25 @@ public final class Causes {
           new Remedy("check the logs", "'bin/milena connect logs NAME' prints them"),
           new Remedy(
               "InvalidTopicException",
-              "A topic's name has only letters, digits, '.', '_' and '-', and no quotes around it"),
+              "A topic name may contain only letters, digits, '.', '_' and '-', and must not be quoted"),
           new Remedy(
               "wal_level", "In PostgreSQL: ALTER SYSTEM SET wal_level = logical, and restart it"),
           new Remedy(
               "(Topic|Group|TransactionalId|Cluster)AuthorizationException",
-              "'bin/milena connect grant FILE' gives the worker the rights for a pipeline"));
+              "Run 'bin/milena connect grant FILE' to give the worker the permissions that a pipeline needs"));
 
   private Causes() {}
 
-  /** Of a failure at hand. */
+  /**
+ * Returns the summary of an exception.
+ */
   public static String sentence(Throwable failure) {
     return sentence(Utils.stackTrace(failure));
   }
 
-  /** The innermost cause that says something, of a trace as Java prints it or of a bare message. */
+  /**
+ * Returns the innermost cause that has a message, given a printed stack trace or a plain message.
+ */
   public static String sentence(String trace) {
     List<String> causes = causes(trace);
     String innermost =
@@ -86,7 +89,7 @@ public final class Causes {
         .matches(
             "[\\w.]+\\.(UnknownHost|NoSuchFile|AccessDenied|ClassNotFound|NoClassDefFound)\\w+:"
                 + " .*")) {
-      innermost = causes.getLast().replaceFirst("^(\\w+\\.)+", ""); // Their message is a bare name.
+      innermost = causes.getLast().replaceFirst("^(\\w+\\.)+", ""); // Keep the class name: the message is only a name.
     }
     String said = shortened(UrlPasswords.hidden(innermost.replaceFirst("[.:]$", "")), LENGTH_MAX);
     String all = String.join("\n", causes);
@@ -97,7 +100,9 @@ public final class Causes {
         .orElse(said);
   }
 
-  /** Whether a trace tells of a connection or of time: then no record is to blame. */
+  /**
+ * Returns whether a trace reports a transient failure, such as a connection error or a timeout. Such a failure is not caused by a particular record.
+ */
   public static boolean isPassing(String trace) {
     // The message of a DataException may quote the record.
     return causes(trace).stream()
@@ -117,7 +122,9 @@ public final class Causes {
     return causes(trace).stream().anyMatch(cause -> cause.contains(TOO_LARGE));
   }
 
-  /** A text, cut off after so many characters. */
+  /**
+ * Truncates a text to the given number of characters and appends an ellipsis if it was longer.
+ */
   public static String shortened(String text, int lengthMax) {
     return text.length() <= lengthMax ? text : text.substring(0, lengthMax) + " ...";
   }

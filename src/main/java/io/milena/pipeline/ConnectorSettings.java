@@ -14,16 +14,24 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 
-/** What Connect is given for a pipeline: its own settings, over what a file need not say. */
+/**
+ * Builds the connector configuration of a pipeline: the settings in its file, applied over defaults.
+ */
 public final class ConnectorSettings {
 
-  /** The directory that a connector's file was in: when it is gone there, so is the connector. */
+  /**
+ * The setting that records the directory of a connector's file. If the file is deleted from that directory, the connector is removed.
+ */
   public static final String DIRECTORY = "milena.directory";
 
-  /** Where a sink puts what it cannot deliver. */
+  /**
+ * The setting that names a sink's dead-letter topic.
+ */
   public static final String DEAD_LETTERS = "errors.deadletterqueue.topic.name";
 
-  /** Where Debezium keeps what tables looked like. */
+  /**
+ * The setting that names Debezium's schema history topic.
+ */
   public static final String HISTORY_TOPIC = "schema.history.internal.kafka.topic";
 
   /**
@@ -35,13 +43,17 @@ public final class ConnectorSettings {
   /** The prefix of the default names of PostgreSQL slots and publications. */
   public static final String POSTGRES_PREFIX = "milena_";
 
-  /** By which the tasks of an Iceberg sink agree on a commit. */
+  /**
+ * The setting that names the topic through which the tasks of an Iceberg sink coordinate commits.
+ */
   static final String ICEBERG_CONTROL_TOPIC = "iceberg.control.topic";
 
   static final String ICEBERG_CONTROL_GROUPS = "iceberg.control.group-id-prefix";
   static final String ICEBERG_TRANSACTIONAL_IDS = "iceberg.coordinator.transactional.prefix";
 
-  /** Stands for the addresses of the cluster that the worker is at. */
+  /**
+ * A placeholder for the bootstrap servers of the worker's own cluster.
+ */
   private static final String OWN_CLUSTER = "${worker:bootstrap.servers}";
 
   private static final String GROUP = "consumer.override.group.id";
@@ -64,10 +76,9 @@ public final class ConnectorSettings {
   private ConnectorSettings() {}
 
   /**
-   * All settings of a pipeline's connector.
-   *
-   * @param login names of the worker's settings by which it logs in to the cluster
-   */
+ * Returns the complete configuration of a pipeline's connector.
+ * @param login the names of the settings with which the worker authenticates to the cluster
+ */
   public static Map<String, String> of(Pipeline pipeline, WorkerGroup group, Set<String> login) {
     Map<String, String> own = pipeline.settings();
     Map<String, String> all = new TreeMap<>();
@@ -76,7 +87,7 @@ public final class ConnectorSettings {
       all.put(GROUP, "connect-" + qualified);
     }
     for (String converter : List.of("key.converter", "value.converter")) {
-      // One that a file names has none of the worker's settings.
+      // A converter that a file specifies does not inherit the worker's converter settings.
       if (KnownConnector.simpleName(own.getOrDefault(converter, "")).matches("Json(Converter)?")) {
         all.put(converter + ".replace.null.with.default", "false");
       }
@@ -88,10 +99,11 @@ public final class ConnectorSettings {
       }
     }
     all.put("errors.retry.timeout", "600000");
-    // By these the worker learns which record it was; it logs no values.
+    // These settings let the worker identify a failed record. It does not log record values.
     all.put("errors.log.enable", "true");
     all.put("errors.log.include.messages", "true");
-    // Not without tolerance: Connect would add the same letter each time that the task fails.
+    // Enable the dead-letter topic only with errors.tolerance=all. Otherwise Connect would write
+    // the same record to it every time the task fails.
     if (pipeline.readsTopics() && "all".equalsIgnoreCase(own.get("errors.tolerance"))) {
       all.put(DEAD_LETTERS, qualified + "-errors");
       all.put("errors.deadletterqueue.topic.replication.factor", "-1");
@@ -110,7 +122,8 @@ public final class ConnectorSettings {
         .equals(KnownConnector.named("iceberg"))) {
       addForIceberg(all, qualified);
     }
-    // Clients that Iceberg and MirrorMaker make themselves; no other cluster is told the password.
+    // Iceberg and MirrorMaker create their own clients. The worker's credentials are passed only to
+    // those that connect to its own cluster.
     for (String client : List.of("iceberg.kafka.", "source.cluster.", "target.cluster.")) {
       if (OWN_CLUSTER.equals(all.get(client + "bootstrap.servers"))) {
         login.forEach(setting -> all.putIfAbsent(client + setting, "${worker:" + setting + "}"));
@@ -159,14 +172,16 @@ public final class ConnectorSettings {
     }
   }
 
-  /** The consumer group of a sink that has these settings. */
+  /**
+ * Returns the consumer group of a sink with the given settings.
+ */
   static String consumerGroup(Map<String, String> settings) {
     return settings.getOrDefault(GROUP, "connect-" + settings.get("name"));
   }
 
   /**
-   * It has clients of its own. Named after the pipeline, what they use can be granted to it alone.
-   */
+ * Adds defaults for the Iceberg sink, which creates its own clients. Their resources are named after the pipeline, so that ACLs can be limited to it.
+ */
   private static void addForIceberg(Map<String, String> all, String name) {
     all.putIfAbsent("iceberg.connect.group-id", consumerGroup(all));
     all.putIfAbsent(ICEBERG_CONTROL_TOPIC, name + "-control");
@@ -187,7 +202,7 @@ public final class ConnectorSettings {
       all.put("plugin.name", "pgoutput");
       all.put("slot.name", slot(own));
       all.put("publication.name", slot(own));
-      // One for all tables would take a superuser.
+      // A publication for all tables would require a superuser.
       all.put("publication.autocreate.mode", "filtered");
       addReselection(all, pipeline.settings());
     }
@@ -232,9 +247,8 @@ public final class ConnectorSettings {
   }
 
   /**
-   * PostgreSQL takes 63 small letters, digits and underscores. Two pipelines with one slot would
-   * each miss the changes that the other has read.
-   */
+ * Returns a unique replication slot name. PostgreSQL allows up to 63 lowercase letters, digits and underscores. Two pipelines that shared a slot would each miss the changes that the other has read.
+ */
   private static String slot(String name) {
     String slot = POSTGRES_PREFIX + name;
     return slot.matches("[a-z0-9_]{1,63}")
@@ -243,12 +257,16 @@ public final class ConnectorSettings {
             .formatted(slot.toLowerCase(Locale.ROOT).replaceAll("\\W", "_"), checksum(name));
   }
 
-  /** Whether a connector is as a file made it, and not as somebody did by REST. */
+  /**
+ * Returns whether a connector's configuration came from a file and was not changed through REST.
+ */
   public static boolean isAsApplied(Map<String, String> running) {
     return checksum(running).equals(running.get(CHECKSUM));
   }
 
-  /** A line for each setting that would change, without secrets. */
+  /**
+ * Returns one line for each setting that would change, with secrets hidden.
+ */
   public static List<String> differences(Map<String, String> running, Map<String, String> wanted) {
     return Stream.concat(running.keySet().stream(), wanted.keySet().stream())
         .distinct()

@@ -1,42 +1,61 @@
 package io.milena.pipeline;
 
 /**
- * Something that a dry run has to say.
- *
- * @param line in the file, from 1; 0 for the file as a whole
- * @param text what is so, and what to do about it
+ * An error, warning or note from a dry run.
+ * @param line the 1-based line in the file, or 0 for the file as a whole
+ * @param text the problem and its remedy
  */
 public record Finding(Step step, Severity severity, int line, String text) {
 
-  /** The steps of a dry run, in their order. */
+  /**
+ * The steps of a dry run, in execution order.
+ */
   public enum Step {
-    /** Unknown and misspelt settings, and those without effect. */
+    /**
+ * Checks for unknown, misspelled and ineffective settings.
+ */
     SETTINGS,
-    /** What Connect and the connector say of the values. */
+    /**
+ * Validates the values with Connect and the connector.
+ */
     VALUES,
-    /** Topics, rights and replication. */
+    /**
+ * Checks topics, permissions and replication.
+ */
     TOPICS,
-    /** The login to the other system. */
+    /**
+ * Connects and authenticates to the external system.
+ */
     LOGIN,
-    /** Real records through converters and transforms. */
+    /**
+ * Passes real records through the converters and transforms.
+ */
     RECORDS
   }
 
-  /** Only a fault keeps a pipeline from being applied. */
+  /**
+ * The severity of a finding. Only {@link #FAULT} prevents a pipeline from being applied.
+ */
   public enum Severity {
     NOTE,
-    /** The step could not be done. */
+    /**
+ * The step could not be run.
+ */
     SKIPPED,
     WARNING,
     FAULT
   }
 
-  /** Whether it is a warning or a fault. */
+  /**
+ * Returns whether this is a warning or an error.
+ */
   public boolean isComplaint() {
     return severity == Severity.WARNING || severity == Severity.FAULT;
   }
 
-  /** With file and line before it, as compilers write them. */
+  /**
+ * Formats this finding like a compiler message, prefixed with the file name and line.
+ */
   public String in(String fileName) {
     return fileName
         + (line > 0 ? ":" + line : "")

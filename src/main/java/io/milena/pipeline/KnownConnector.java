@@ -12,18 +12,18 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A connector that has a short name.
- *
- * @param coordinates GROUP:ARTIFACT:VERSION for Maven, then :TYPE:CLASSIFIER if it is an archive of
- *     jars; of several, with spaces between them; empty for what every worker has
- * @param classes the simple names of its connectors
+ * A connector that can be referred to by a short name.
+ * @param coordinates space-separated Maven coordinates, each GROUP:ARTIFACT:VERSION, followed by :TYPE:CLASSIFIER for an archive of jars; empty for a connector that is built into the worker
+ * @param classes the simple names of its connector classes
  */
 public record KnownConnector(
     String name, String purpose, String coordinates, String licences, List<String> classes) {
 
   private static final String APACHE = "Apache-2.0";
 
-  /** In the order in which they are shown. */
+  /**
+ * All known connectors, in display order.
+ */
   public static final List<KnownConnector> ALL =
       List.of(
           new KnownConnector(
@@ -60,7 +60,7 @@ public record KnownConnector(
               "jdbc",
               "into tables of SQL databases",
               "io.debezium:debezium-connector-jdbc:3.6.0.Final:tar.gz:plugin",
-              APACHE + "; drivers under their makers' terms",
+              APACHE + "; drivers under their vendors' licenses",
               List.of("JdbcSinkConnector")),
           new KnownConnector(
               "mongodb",
@@ -100,7 +100,9 @@ public record KnownConnector(
     return "io.debezium:debezium-connector-" + database + ":" + version + ".Final";
   }
 
-  /** The connector alone writes nothing: formats and storage are libraries of their own. */
+  /**
+ * Returns the Iceberg artifacts. The connector also needs separate libraries for file formats and storage.
+ */
   private static String iceberg() {
     return Stream.concat(
             Stream.of(
@@ -115,12 +117,16 @@ public record KnownConnector(
         .collect(Collectors.joining(" "));
   }
 
-  /** The one of this short name. */
+  /**
+ * Returns the connector with the given short name.
+ */
   public static Optional<KnownConnector> named(String name) {
     return ALL.stream().filter(each -> each.name.equals(name)).findFirst();
   }
 
-  /** The one that has a class, named in any way that Connect takes. */
+  /**
+ * Returns the connector that provides a class, given in any form that Connect accepts.
+ */
   public static Optional<KnownConnector> ofClass(String className) {
     String simple = simpleName(className);
     return ALL.stream()
@@ -129,15 +135,16 @@ public record KnownConnector(
         .findFirst();
   }
 
-  /** A class's name without its package. */
+  /**
+ * Returns a class name without its package.
+ */
   public static String simpleName(String className) {
     return className.substring(className.lastIndexOf('.') + 1);
   }
 
   /**
-   * Its coordinates with another release of the connector, whose version its maker's libraries
-   * take.
-   */
+ * Returns the coordinates for another release of the connector. Libraries with the same group ID get that release's version too.
+ */
   public String coordinatesWith(String release) {
     List<String> parts = List.of(release.split(":"));
     Stream<String> libraries =
@@ -150,7 +157,9 @@ public record KnownConnector(
     return Stream.concat(Stream.of(release), libraries).collect(Collectors.joining(" "));
   }
 
-  /** A pipeline to begin with, as a properties file. */
+  /**
+ * Returns an example pipeline in properties format.
+ */
   public String example() {
     try (InputStream text = KnownConnector.class.getResourceAsStream(name + ".properties")) {
       return new String(requireNonNull(text, name).readAllBytes(), UTF_8);

@@ -23,20 +23,20 @@ import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * Rights that a worker needs: what {@code connect grant} gives and the dry run looks for.
- *
- * @param setting of the pipeline, from which it follows; empty if from none
+ * Permissions that a worker needs on a resource. {@code connect grant} creates them and the dry run checks them.
+ * @param setting the pipeline setting that requires them, or empty if there is none
  */
 public record Need(String setting, ResourcePattern resource, List<AclOperation> operations) {
 
   /**
-   * What all names begin with that a pattern without alternatives matches. A bare dot within a name
-   * is taken as it was meant: rights on less are the smaller harm.
-   */
+ * Extracts the literal prefix of a regular expression that has no alternatives. An unescaped dot within a name is treated as a literal dot, because granting too little is safer than granting too much.
+ */
   private static final Pattern PREFIX =
       Pattern.compile("\\^?((?:(?:[\\w-]|\\.(?=\\w)|\\\\\\.|\\[\\.])(?![?*{]))+)[^|]*");
 
-  /** What workers need without any pipeline. */
+  /**
+ * Returns the permissions that the workers of a group need regardless of their pipelines.
+ */
   public static List<Need> of(WorkerGroup group) {
     List<Need> needs = new ArrayList<>();
     Stream.concat(
@@ -50,10 +50,9 @@ public record Need(String setting, ResourcePattern resource, List<AclOperation> 
   }
 
   /**
-   * What a pipeline needs, as far as its settings tell: not for topics that a transform chooses.
-   *
-   * @param settings as {@link ConnectorSettings} makes them
-   */
+ * Returns the permissions that a pipeline needs according to its settings. Topics that a transform chooses are not covered.
+ * @param settings the configuration built by {@link ConnectorSettings}
+ */
   public static List<Need> of(WorkerGroup group, Map<String, String> settings, boolean isSink) {
     return isSink ? ofSink(settings) : ofSource(group, settings);
   }
@@ -106,13 +105,13 @@ public record Need(String setting, ResourcePattern resource, List<AclOperation> 
                 WRITE,
                 DESCRIBE_CONFIGS));
         needs.add(named("", GROUP, prefix + "-schemahistory", READ));
-        // Debezium asks a node for default.replication.factor.
+        // Debezium reads default.replication.factor from a node's configuration.
         needs.add(named("", CLUSTER, Resource.CLUSTER_NAME, DESCRIBE_CONFIGS));
       }
     }
     Pipeline.items(settings, "source.cluster.alias")
         .forEach(alias -> needs.addAll(ofMirror(alias, settings)));
-    // KIP-618: one for each task, and one by which offsets are reset.
+    // KIP-618: one transactional ID for each task, and one for resetting offsets.
     String transactionalId = group.name() + "-" + settings.get("name");
     needs.add(prefixed("", TRANSACTIONAL_ID, transactionalId + "-", WRITE));
     needs.add(named("", TRANSACTIONAL_ID, transactionalId, WRITE));
@@ -120,8 +119,8 @@ public record Need(String setting, ResourcePattern resource, List<AclOperation> 
   }
 
   /**
-   * MirrorMaker (KIP-382) keeps partitions and settings of its copies as those of the originals.
-   */
+ * Returns the permissions for MirrorMaker (KIP-382), which keeps the partitions and configuration of mirrored topics in sync with their sources.
+ */
   private static List<Need> ofMirror(String alias, Map<String, String> settings) {
     List<Need> needs = new ArrayList<>();
     String dot = settings.getOrDefault("replication.policy.separator", ".");
@@ -150,7 +149,9 @@ public record Need(String setting, ResourcePattern resource, List<AclOperation> 
     return needs;
   }
 
-  /** On the one resource of this name. */
+  /**
+ * Returns permissions on the resource with exactly this name.
+ */
   public static Need named(
       String setting, ResourceType type, String name, AclOperation... operations) {
     return new Need(

@@ -21,9 +21,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The settings of a {@link PipelineFile}, each with its line. The formats are the two that every
- * connector's manual uses. HOCON is none of them: there {@code transforms.a.type} would silently
- * replace {@code transforms}.
+ * The parsed settings of a {@link PipelineFile}, with their line numbers. The supported formats are properties and JSON, which all connector manuals use. HOCON is not supported, because {@code transforms.a.type} would silently replace {@code transforms}.
  */
 public final class Pipeline {
 
@@ -41,7 +39,9 @@ public final class Pipeline {
   private final List<Finding> findings = new ArrayList<>();
   private final Set<String> explained = new HashSet<>();
 
-  /** Reads as much as can be read; the rest is in {@link #faults}. */
+  /**
+ * Parses as much of a file as possible. Errors are reported by {@link #faults}.
+ */
   public Pipeline(PipelineFile file) {
     this.file = file;
     if (file.fileName().endsWith(".json")) {
@@ -51,13 +51,12 @@ public final class Pipeline {
     } else {
       fault(
           0,
-          "a pipeline is NAME.properties (lines of 'setting = value') or NAME.json: rename the"
-              + " file");
+          "a pipeline file must be named NAME.properties (lines of 'setting = value') or NAME.json: rename the file");
     }
     if (!NAME.matcher(name()).matches()) {
       fault(
           0,
-          "'%s' is no name for a pipeline: take letters, digits, '.', '_' and '-'"
+          "'%s' is not a valid pipeline name: use letters, digits, '.', '_' and '-'"
               .formatted(name()));
     }
     if (!declaredName().equals(name())) {
@@ -116,29 +115,39 @@ public final class Pipeline {
     return file.name();
   }
 
-  /** As written, in their order. */
+  /**
+ * Returns the settings in the order of the file.
+ */
   public Map<String, String> settings() {
     return Collections.unmodifiableMap(settings);
   }
 
-  /** Where a setting stands, from 1; 0 if it does not. */
+  /**
+ * Returns the 1-based line of a setting, or 0 if it is not set.
+ */
   public int line(String setting) {
     return lines.getOrDefault(setting, 0);
   }
 
-  /** What could not be read. */
+  /**
+ * Returns the errors found in the file.
+ */
   public List<Finding> faults() {
     return findings.stream().filter(each -> each.severity() == Finding.Severity.FAULT).toList();
   }
 
-  /** Whether it names topics to read, as every sink must. */
+  /**
+ * Returns whether the pipeline specifies topics to consume, as every sink must.
+ */
   public boolean readsTopics() {
-    // MirrorMaker names those of another cluster.
+    // In MirrorMaker, these settings name topics of another cluster.
     return (settings.containsKey("topics") || settings.containsKey("topics.regex"))
         && !settings.getOrDefault(CONNECTOR, "").matches(".*(Source|Mirror).*");
   }
 
-  /** The items of a setting with commas; none if it is not set. */
+  /**
+ * Returns the items of a comma-separated setting; empty if it is not set.
+ */
   public static List<String> items(Map<String, String> settings, String setting) {
     return Stream.of(settings.getOrDefault(setting, "").split(","))
         .map(String::strip)
@@ -146,7 +155,9 @@ public final class Pipeline {
         .toList();
   }
 
-  /** Whether a setting's name says that its value is not to be shown. */
+  /**
+ * Returns whether a setting's name indicates that its value must be hidden.
+ */
   public static boolean isSecret(String setting) {
     return SECRET.matcher(setting).matches();
   }
@@ -167,7 +178,7 @@ public final class Pipeline {
       try {
         one.load(new StringReader(entry));
       } catch (IOException | IllegalArgumentException _) {
-        fault(line, "a backslash begins an escape: write two for one");
+        fault(line, "invalid escape sequence: write a literal backslash as two backslashes");
       }
       one.forEach((setting, value) -> put(setting.toString(), value.toString(), line));
     }
@@ -187,13 +198,15 @@ public final class Pipeline {
     } catch (JsonProcessingException wrong) {
       fault(
           wrong.getLocation() == null ? 0 : wrong.getLocation().getLineNr(),
-          "this is no JSON: " + wrong.getOriginalMessage());
+          "invalid JSON: " + wrong.getOriginalMessage());
     } catch (IOException impossible) {
       throw new UncheckedIOException(impossible);
     }
   }
 
-  /** Settings alone, or within {@code config} as Connect's REST API takes them. */
+  /**
+ * Reads settings at the top level, or inside {@code config} as in Connect's REST API.
+ */
   private void readObject(JsonParser json) throws IOException {
     while (json.nextToken() == JsonToken.FIELD_NAME) {
       String setting = json.currentName();
@@ -206,7 +219,7 @@ public final class Pipeline {
       } else {
         fault(
             line,
-            setting + " must be a text, a number, true or false; a list is a text with commas");
+            setting + " must be a string, a number or a boolean; write a list as a comma-separated string");
         json.skipChildren();
       }
     }
@@ -215,7 +228,7 @@ public final class Pipeline {
   private void put(String setting, String value, int line) {
     String before = settings.put(setting, value);
     if (before != null && !before.equals(value)) {
-      fault(line, "%s is set in line %d already: leave one out".formatted(setting, line(setting)));
+      fault(line, "%s is already set in line %d: remove one of them".formatted(setting, line(setting)));
     }
     lines.put(setting, line);
   }

@@ -11,25 +11,32 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * A pipeline as somebody wrote it.
- *
- * @param directory absolute, where it was read; empty for one from a form
- * @param fileName the pipeline's name, then {@code .properties} or {@code .json}
+ * The unparsed text of a pipeline.
+ * @param directory the absolute path of the directory that it was read from, or empty if it was submitted through a form
+ * @param fileName the pipeline's name followed by {@code .properties} or {@code .json}
  */
 public record PipelineFile(String directory, String fileName, String text) {
 
-  /** Of a file. */
+  /**
+ * The maximum size of a pipeline file, in bytes.
+ */
   public static final int BYTES_MAX = 256 * 1024;
 
-  /** With what people may take for pipelines: those are refused aloud, not passed over. */
+  /**
+ * The file names to read. Unsupported formats that users may try are included, so that they are rejected with an error instead of being ignored.
+ */
   private static final Pattern NAMES = Pattern.compile("[^.#].*\\.(properties|json|conf|ya?ml)");
 
-  /** The name of the pipeline, which is that of its connector. */
+  /**
+ * Returns the name of the pipeline, which is also the name of its connector.
+ */
   public String name() {
     return fileName.replaceFirst("\\.[^.]*$", "");
   }
 
-  /** Reads a file, or the pipelines in a directory in the order of their names. */
+  /**
+ * Reads one file, or all pipeline files in a directory in name order.
+ */
   public static List<PipelineFile> read(Path path) throws IOException {
     if (!Files.isDirectory(path)) {
       return List.of(readOne(path));
@@ -45,7 +52,9 @@ public record PipelineFile(String directory, String fileName, String text) {
     return files.stream().filter(file -> files.stream().noneMatch(file::hasSecretsOf)).toList();
   }
 
-  /** Taken for a pipeline, it would be sent through the cluster. */
+  /**
+ * Checks whether this file holds the secrets of another. If it were treated as a pipeline, it would be sent through the cluster.
+ */
   private boolean hasSecretsOf(PipelineFile other) {
     return !text.contains(Pipeline.CONNECTOR)
         && Pattern.compile("\\$\\{file:([^:}]*/)?" + Pattern.quote(fileName) + ":")
@@ -53,7 +62,9 @@ public record PipelineFile(String directory, String fileName, String text) {
             .find();
   }
 
-  /** How a directory is named in {@link #directory}. */
+  /**
+ * Returns a path in the form that {@link #directory} uses.
+ */
   public static String nameOf(Path directory) {
     return directory.toAbsolutePath().normalize().toString();
   }
@@ -61,12 +72,12 @@ public record PipelineFile(String directory, String fileName, String text) {
   private static PipelineFile readOne(Path file) throws IOException {
     if (Files.size(file) > BYTES_MAX) {
       throw new IOException(
-          "%s is no pipeline: it has more than %d bytes".formatted(file, BYTES_MAX));
+          "%s is too large for a pipeline file: the limit is %d bytes".formatted(file, BYTES_MAX));
     }
     return new PipelineFile(
         nameOf(file.resolve("..")),
         file.getFileName().toString(),
-        // Editors on Windows begin with a byte order mark.
+        // Editors on Windows may write a byte order mark.
         new String(Files.readAllBytes(file), UTF_8).replaceFirst("^\\uFEFF", ""));
   }
 }

@@ -131,7 +131,7 @@ final class RenamedSettings {
       file.report(
           FAULT,
           given.getFirst(),
-          "delete.handling.mode is drop, none or rewrite, and drop.tombstones is true or false");
+          "delete.handling.mode must be drop, none or rewrite, and drop.tombstones must be true or false");
       file.explained.addAll(given);
       return;
     }

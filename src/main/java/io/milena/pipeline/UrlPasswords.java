@@ -3,8 +3,7 @@ package io.milena.pipeline;
 import java.util.regex.Pattern;
 
 /**
- * Passwords within addresses: {@code //user:password@host} and {@code ?password=...}. Connectors
- * hide settings by their names, and so log and quote these as they are.
+ * Finds passwords in URLs: {@code //user:password@host} and {@code ?password=...}. Connectors hide secrets by setting name, so they log and quote these passwords in clear text.
  */
 public final class UrlPasswords {
 
@@ -15,12 +14,16 @@ public final class UrlPasswords {
 
   private UrlPasswords() {}
 
-  /** A text with {@code [hidden]} in their places. */
+  /**
+ * Returns the text with each such password replaced by {@code [hidden]}.
+ */
   public static String hidden(String text) {
     return USER_INFO.matcher(PARAMETER.matcher(text).replaceAll(HIDDEN)).replaceAll(HIDDEN);
   }
 
-  /** Whether the value of a setting has one that is written out, not a {@code ${...}}. */
+  /**
+ * Returns whether a value contains a literal password rather than a {@code ${...}} placeholder.
+ */
   public static boolean isWrittenIn(String value) {
     String written = value.replaceAll("\\$\\{[^}]*}", "");
     return !hidden(written).equals(written);

@@ -13,27 +13,39 @@ import org.apache.kafka.common.config.provider.EnvVarConfigProvider;
 import org.apache.kafka.common.config.provider.FileConfigProvider;
 import org.apache.kafka.common.utils.Utils;
 
-/** The files of one worker, as it and the commands on its machine know them. */
+/**
+ * The files of one worker, which it shares with the commands that run on its machine.
+ */
 public record WorkerDirectory(Path path) {
 
-  /** The worker's setting that names a directory of pipelines to follow. */
+  /**
+ * The worker setting that names a directory of pipelines to watch.
+ */
   public static final String PIPELINES = "milena.pipelines";
 
-  /** The worker's setting by which it runs alone, with its offsets in a file. */
+  /**
+ * The worker setting that enables standalone mode, in which offsets are stored in a file.
+ */
   public static final String STANDALONE = "milena.standalone";
 
-  /** The worker's setting with the password of its REST API. */
+  /**
+ * The worker setting with the password of the REST API.
+ */
   public static final String REST_PASSWORD = "milena.rest.password";
 
   /** The worker setting with the URLs of the cluster's own schema registry. */
   public static final String SCHEMA_REGISTRY = "milena.schema.registry.url";
 
-  /** What {@code connect start} has put together for the worker. */
+  /**
+ * Returns the file with the worker settings that {@code connect start} assembled.
+ */
   public Path settings() {
     return path.resolve("started.properties");
   }
 
-  /** What {@code connect grant} has left: how the worker logs in. */
+  /**
+ * Returns the file with the worker's credentials, written by {@code connect grant}.
+ */
   public Path login() {
     return path.resolve("login.properties");
   }
@@ -43,17 +55,23 @@ public record WorkerDirectory(Path path) {
     return path.resolve("skipped.json");
   }
 
-  /** Has the worker's process id, and is locked for as long as that runs. */
+  /**
+ * Returns the file with the worker's process ID. It is locked while the process runs.
+ */
   public Path pid() {
     return path.resolve("worker.pid");
   }
 
-  /** Written once the worker serves, with what to tell who started it. */
+  /**
+ * Returns the file that is written once the worker is ready. It contains the startup banner.
+ */
   public Path ready() {
     return path.resolve("worker.ready");
   }
 
-  /** The log of a pipeline; for the empty name the worker's own. */
+  /**
+ * Returns the log file of a pipeline, or the worker's own log if the name is empty.
+ */
   public Path log(String pipeline) {
     return path.resolve(
         pipeline.isEmpty()

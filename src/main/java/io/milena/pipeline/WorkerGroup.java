@@ -3,37 +3,48 @@ package io.milena.pipeline;
 import java.util.Map;
 import org.apache.kafka.common.TopicPartition;
 
-/** Workers that share their pipelines, and the topics in which they keep what they know. */
+/**
+ * A group of workers that share pipelines, and the topics in which they store their state.
+ */
 public record WorkerGroup(String name) {
 
-  /** The name unless another is given. */
+  /**
+ * The default group name.
+ */
   public static final String DEFAULT = "connect";
 
-  /** Where each worker says how its pipelines are. Who may read it sees that. */
+  /**
+ * Returns the partition to which workers write status reports. Read access to it reveals the status of all pipelines.
+ */
   public TopicPartition reports() {
     return new TopicPartition(name + "-reports", 0);
   }
 
-  /** Where workers are asked, and answer. Who may write to it acts with the workers' rights. */
+  /**
+ * Returns the partition for requests to workers and their responses. A principal that can write to it can act with the workers' permissions.
+ */
   public TopicPartition requests() {
     return new TopicPartition(name + "-requests", 0);
   }
 
   /**
-   * A pipeline's name in the cluster and in other systems, where other groups may have its
-   * namesakes.
-   */
+ * Returns the name that a pipeline uses in the cluster and in external systems, where other groups may have pipelines of the same name.
+ */
   String qualified(String pipeline) {
     return name.equals(DEFAULT) ? pipeline : name + "." + pipeline;
   }
 
-  /** What to tell who finds none of them. */
+  /**
+ * Returns the error message for a group with no running worker.
+ */
   public String absence() {
-    return "no worker of group '%s' runs: 'bin/milena connect start --daemon' starts one"
+    return "no worker of group '%s' is running: start one with 'bin/milena connect start --daemon'"
         .formatted(name);
   }
 
-  /** Connect's own topics, by the settings that name them. */
+  /**
+ * Returns Connect's internal topics, keyed by the settings that name them.
+ */
   public Map<String, String> storage() {
     return Map.of(
         "config.storage.topic",

@@ -1,6 +1,5 @@
 /**
- * What a pipeline is, one connector of Kafka Connect in a file, and the rules about it that need no
- * class of Connect: shared by workers, the command line and the node. See docs/connect.md.
+ * The pipeline model and the logic that does not depend on Connect's classes. A pipeline is one Kafka Connect connector defined in a file. This package is shared by workers, the CLI and the node. See docs/connect.md.
  */
 @NullMarked
 package io.milena.pipeline;

@@ -18,14 +18,18 @@ import org.apache.kafka.connect.runtime.standalone.StandaloneConfig;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The threads that a worker has beside Connect's: to report, to answer, to follow a directory. */
+/**
+ * The threads that a worker runs in addition to Connect's. They publish reports, handle requests and watch the pipeline directory.
+ */
 final class Duties {
 
   private static final Logger LOG = LoggerFactory.getLogger(Duties.class);
   private static final Duration LOOK_PAUSE = Duration.ofMillis(500);
   private static final Duration FAILURE_PAUSE = Duration.ofSeconds(5);
 
-  /** A dry run holds a connector and its connections. */
+  /**
+ * The maximum number of concurrent requests. Each dry run holds a connector and its connections.
+ */
   private static final int REQUESTS_MAX = 4;
 
   private interface Duty {
@@ -61,10 +65,9 @@ final class Duties {
   }
 
   /**
-   * Applies the directory once, and takes them up.
-   *
-   * @return the first report
-   */
+ * Applies the pipeline directory once and starts the threads.
+ * @return the first report
+ */
   List<PipelineStatus> begin() throws InterruptedException {
     Runtime.getRuntime().addShutdownHook(new Thread(this::leave, "milena-leave"));
     repeat("reports", WorkerReport.INTERVAL, this::report);
@@ -93,7 +96,7 @@ final class Duties {
         .start(() -> {
           try {
             WorkerAnswer answer = operations.answer(request);
-            report(); // Who has the answer looks at the status next.
+            report(); // Clients read the status right after the response.
             topics.answer(request, answer);
           } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
@@ -155,7 +158,7 @@ final class Duties {
       duty.run();
       return true;
     } catch (IOException | RuntimeException failure) {
-      LOG.warn("Cannot see to the {} now", name, failure);
+      LOG.warn("Background task '{}' failed and will be retried", name, failure);
       return false;
     }
   }

@@ -18,15 +18,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps connectors as the files of a directory say. A file is applied when it changes, and again
- * with growing pauses while it is refused: its database may just not be up yet. What somebody
- * changes by REST stays until then, and is shown.
+ * Keeps connectors in sync with the files in a directory. A file is applied when it changes. A rejected file is retried with backoff, because its database may not be up yet. A change made through REST is shown in the status and remains until the file is applied again.
  */
 final class FollowedDirectory {
 
   private static final Logger LOG = LoggerFactory.getLogger(FollowedDirectory.class);
 
-  /** Stands among the pipelines while the directory cannot be read; no file can have this name. */
+  /**
+ * The pseudo-pipeline that is reported while the directory is unreadable. No pipeline can have this name.
+ */
   private static final String ITSELF = "_directory";
 
   private record Refusal(String faults, Restarts tries) {}
@@ -43,11 +43,13 @@ final class FollowedDirectory {
     try {
       seen = PipelineFile.read(directory);
     } catch (IOException _) {
-      seen = List.of(); // The first look tells of it.
+      seen = List.of(); // The first poll reports the error.
     }
   }
 
-  /** Does what is due. Files count once two looks have found the same: editors write in steps. */
+  /**
+ * Polls the directory and applies the files that are due. A change takes effect only after two polls have seen the same contents, because editors write files in several steps.
+ */
   void look() throws InterruptedException {
     List<PipelineFile> files;
     try {
@@ -104,7 +106,9 @@ final class FollowedDirectory {
     }
   }
 
-  /** The faults of files, by the names of their pipelines; for any thread. */
+  /**
+ * Returns the errors of rejected files by pipeline name. This method is thread-safe.
+ */
   Map<String, String> refused() {
     return refusals.entrySet().stream()
         .collect(Collectors.toMap(Map.Entry::getKey, each -> each.getValue().faults));

@@ -26,7 +26,9 @@ import org.apache.kafka.connect.util.LoggingContext;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Does what a {@link WorkerRequest} asks. */
+/**
+ * Executes {@link WorkerRequest}s.
+ */
 final class Operations {
 
   private static final Logger LOG = LoggerFactory.getLogger(Operations.class);
@@ -59,17 +61,19 @@ final class Operations {
           return WorkerAnswer.done(List.of(remove(existing(name))));
         }
       }
-      log(name, request.action() + " was asked for");
+      log(name, request.action() + " was requested");
       return WorkerAnswer.done(List.of());
     } catch (ConnectRestException refusal) {
       return WorkerAnswer.refused(refusal.statusCode(), Causes.sentence(refusal));
     } catch (RuntimeException failure) {
-      LOG.warn("{} of {} has failed", request.action(), name, failure);
+      LOG.warn("{} of {} failed", request.action(), name, failure);
       return WorkerAnswer.refused(500, Causes.sentence(failure));
     }
   }
 
-  /** Applies each file that has no fault, sources first. */
+  /**
+ * Applies each file that has no errors, sources first.
+ */
   List<Verdict> apply(List<PipelineFile> files, boolean isDryRun) throws InterruptedException {
     DryRun dryRun = new DryRun(worker, isDryRun);
     List<Verdict> verdicts = new ArrayList<>();
@@ -83,7 +87,7 @@ final class Operations {
       verdicts.add(
           isOnly
               ? apply(pipeline, dryRun, isDryRun)
-              : refused(pipeline, "another file has this name too: rename one"));
+              : refused(pipeline, "another file defines a pipeline with the same name: rename one of them"));
     }
     return verdicts;
   }
@@ -95,9 +99,9 @@ final class Operations {
     if (pipeline.file().directory().isEmpty() && !home.isEmpty()) {
       return refused(
           pipeline,
-          "a pipeline of this name has its file in "
+          "a pipeline with this name is defined by a file in "
               + home
-              + ": change that, or choose another name");
+              + ": edit that file, or choose another name");
     }
     if (running.isEmpty() && !running(pipeline.declaredName()).isEmpty()) {
       return refused(
@@ -160,7 +164,9 @@ final class Operations {
         List.of());
   }
 
-  /** Removes the connectors that came from a directory and have no file there now. */
+  /**
+ * Removes the connectors that came from a directory that no longer contains their file.
+ */
   List<Verdict> removeOthers(String directory, List<PipelineFile> files, boolean isDryRun)
       throws InterruptedException {
     List<Verdict> verdicts = new ArrayList<>();
@@ -185,7 +191,7 @@ final class Operations {
     if (isFrom(name, followed)) {
       throw new ConnectRestException(
           409,
-          "the worker follows %s, from where %s would come back: remove its file there"
+          "the worker watches %s and would recreate %s: delete its file from that directory"
               .formatted(followed, name));
     }
     return delete(name, "Removed on request; its offsets are kept");
@@ -223,7 +229,9 @@ final class Operations {
     }
   }
 
-  /** A connector's settings; none if there is no such connector. */
+  /**
+ * Returns a connector's settings; empty if the connector does not exist.
+ */
   Map<String, String> running(String name) {
     ConnectorInfo connector = herder.connectorInfo(name);
     return connector == null ? Map.of() : connector.config();
@@ -233,7 +241,7 @@ final class Operations {
     if (running(name).isEmpty()) {
       throw new ConnectRestException(
           404,
-          "there is no pipeline '%s': 'bin/milena connect status' shows which there are"
+          "there is no pipeline '%s': 'bin/milena connect status' lists the pipelines"
               .formatted(name));
     }
     return name;

@@ -16,10 +16,14 @@ import org.glassfish.jersey.internal.MapPropertiesDelegate;
 import org.glassfish.jersey.server.ContainerRequest;
 import org.jspecify.annotations.Nullable;
 
-/** This worker's own REST API, which knows how to pass a change on to the leader of the workers. */
+/**
+ * A client for this worker's own REST API, which forwards changes to the leader of the worker group.
+ */
 final class OwnRest {
 
-  /** Longer than it takes to miss a dead leader and choose the next. */
+  /**
+ * The retry timeout. It is longer than it takes to detect a dead leader and elect a new one.
+ */
   private static final Duration PATIENCE = Duration.ofSeconds(40);
 
   private static final Duration PAUSE = Duration.ofMillis(300);
@@ -37,11 +41,10 @@ final class OwnRest {
   }
 
   /**
-   * Asks something of a connector, and again while workers rebalance or tasks stop.
-   *
-   * @param rest of the URL, behind the connector's name
-   * @throws ConnectRestException with the last refusal
-   */
+ * Sends a request for a connector, and retries while workers rebalance or tasks stop.
+ * @param rest the part of the URL after the connector's name
+ * @throws ConnectRestException the last error response, if the request does not succeed
+ */
   void call(String method, String connector, String rest, @Nullable Object body)
       throws InterruptedException {
     URI url =

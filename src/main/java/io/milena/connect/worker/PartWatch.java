@@ -23,7 +23,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Looks after one connector or task of this worker: its rate, and its {@link Restarts}. */
+/**
+ * Monitors one connector or task on this worker. It measures the record rate and restarts it according to {@link Restarts}.
+ */
 final class PartWatch {
 
   private static final Logger LOG = LoggerFactory.getLogger(PartWatch.class);
@@ -37,9 +39,8 @@ final class PartWatch {
   private Restarts restarts = Restarts.NONE;
 
   /**
-   * Where a sink has failed that names no record; else empty. Its system may be at fault, so it is
-   * tried on.
-   */
+ * The approximate position at which a sink failed without identifying a record, or empty. The external system may be the cause, so retries continue.
+ */
   private String near = "";
 
   private @Nullable AbstractStatus<?> counted;
@@ -55,7 +56,9 @@ final class PartWatch {
     recordsAtMs = nowMs;
   }
 
-  /** A part as Connect's status alone tells it. */
+  /**
+ * Returns the status of a connector or task based only on Connect's status.
+ */
   static Part plain(Origin origin, AbstractStatus<?> status) {
     State state =
         switch (status.state()) {
@@ -74,7 +77,9 @@ final class PartWatch {
         "");
   }
 
-  /** How it is; restarts it if that is due. */
+  /**
+ * Returns the current status, and restarts the connector or task if a retry is due.
+ */
   Part look(AbstractStatus<?> status, long nowMs) {
     long total = measure(nowMs);
     Part plain = plain(origin, status);
@@ -90,7 +95,7 @@ final class PartWatch {
     return new Part(plain.name(), plain.worker(), state, total, rate, cause);
   }
 
-  @SuppressWarnings("ReferenceEquality") // The next failure is an equal status, but another one.
+  @SuppressWarnings("ReferenceEquality") // The next failure has an equal but distinct status.
   private String mend(AbstractStatus<?> status, long nowMs) {
     String trace = Objects.toString(status.trace(), "");
     if (status != counted) {
@@ -132,7 +137,7 @@ final class PartWatch {
 
   private String cause(String trace, long nowMs) {
     if (!restarts.isGivenUp()) {
-      return "%s (failure %d%s; tried again in %d s)"
+      return "%s (failure %d%s; retrying in %d s)"
           .formatted(
               Causes.sentence(trace),
               restarts.failures(),
@@ -157,7 +162,9 @@ final class PartWatch {
     return trace.contains("Tolerance exceeded");
   }
 
-  /** A sink that just throws does not say at which record: at one behind what it has committed. */
+  /**
+ * Describes where a sink failed. A sink that simply throws does not identify the record, which must be at or after the committed offsets.
+ */
   private String uncommitted() {
     FutureCallback<ConnectorOffsets> offsets = new FutureCallback<>();
     herder.connectorOffsets(origin.pipeline(), offsets);

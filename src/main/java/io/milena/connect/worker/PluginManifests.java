@@ -18,21 +18,19 @@ import org.apache.kafka.connect.runtime.isolation.PluginType;
 import org.apache.kafka.connect.runtime.isolation.PluginUtils;
 
 /**
- * Writes the ServiceLoader manifests that a plugin lacks into a jar beside its others (KIP-898). So
- * its classes are searched once, by {@code connect install}, and not at each start of a worker.
+ * Writes the ServiceLoader manifests that a plugin lacks to an additional jar in its directory (KIP-898). Its classes are then scanned once, by {@code connect install}, instead of at every worker start.
  */
 public final class PluginManifests {
 
   private PluginManifests() {}
 
   /**
-   * Takes the plugin's directory, and prints a line for each of its classes: the type, such as
-   * sink, and the name.
-   */
+ * Scans the plugin directory given as the argument, and prints one line for each plugin class with its type (such as sink) and name.
+ */
   public static void main(String[] arguments) throws IOException {
     Path directory = Path.of(arguments[0]).toRealPath();
     List<Object> jars = new ArrayList<>(PluginUtils.pluginUrls(directory));
-    // What they extend may lie with the worker.
+    // Their superclasses may be on the worker's class path.
     Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
         .filter(jar -> Path.of(jar).getFileName().toString().startsWith("connect-"))
         .forEach(jars::add);

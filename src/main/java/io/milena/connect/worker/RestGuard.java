@@ -18,26 +18,31 @@ import org.apache.kafka.connect.rest.ConnectRestExtensionContext;
 import org.apache.kafka.connect.runtime.rest.entities.ErrorMessage;
 
 /**
- * Stands before Connect's REST API, by which one can read the worker's files and environment and
- * act with its rights. Web pages are refused; so is who lacks the password, where there is one.
+ * Protects Connect's REST API, through which a client can read the worker's files and environment and act with its permissions. It rejects requests from web pages and, if a password is set, requests without it.
  */
 public final class RestGuard implements ConnectRestExtension {
 
   private static final Pattern LOOPBACK =
       Pattern.compile("(?i)(localhost|127(\\.\\d{1,3}){3}|\\[::1])(:\\d+)?");
 
-  /** What workers ask of each other. Connect checks their signatures itself (KIP-507). */
+  /**
+ * The requests between workers. Connect verifies their signatures itself (KIP-507).
+ */
   private static final Pattern SIGNED =
       Pattern.compile("POST /?connectors/[^/]+/tasks|PUT /?connectors/[^/]+/fence");
 
   private String password = "";
 
-  /** Whether HOST or HOST:PORT is this machine, whatever a name server says. */
+  /**
+ * Returns whether HOST or HOST:PORT is a loopback address, without consulting DNS.
+ */
   static boolean isLoopback(String authority) {
     return LOOPBACK.matcher(authority).matches();
   }
 
-  /** The header Authorization that is let in. */
+  /**
+ * Returns the value of the Authorization header that is accepted.
+ */
   static String authorization(String password) {
     return "Basic " + Base64.getEncoder().encodeToString(("connect:" + password).getBytes(UTF_8));
   }
@@ -58,19 +63,18 @@ public final class RestGuard implements ConnectRestExtension {
     @Override
     public void filter(ContainerRequestContext request) {
       String site = request.getHeaderString("Sec-Fetch-Site");
-      // A page whose name was turned to 127.0.0.1 shows itself only by Host.
+      // A DNS rebinding attack can be detected only by the Host header.
       if (request.getHeaderString("Origin") != null
           || (site != null && !site.equals("none"))
           || (password.isEmpty() && !isLoopback(String.valueOf(request.getHeaderString("Host"))))) {
         request.abortWith(
             refusal(
                     403,
-                    "this port is not for web pages: ask it by a program, as 127.0.0.1 or"
-                        + " localhost")
+                    "requests from web pages are not allowed: use a non-browser client and connect to 127.0.0.1 or localhost")
                 .build());
       } else if (!password.isEmpty() && !isLetIn(request)) {
         request.abortWith(
-            refusal(401, "log in as 'connect' with the worker's " + WorkerDirectory.REST_PASSWORD)
+            refusal(401, "authenticate as user 'connect' with the worker's " + WorkerDirectory.REST_PASSWORD)
                 .header("WWW-Authenticate", "Basic realm=\"connect\"")
                 .build());
       }

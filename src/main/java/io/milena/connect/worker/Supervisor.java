@@ -31,8 +31,7 @@ import org.apache.kafka.connect.storage.StatusBackingStore;
 import org.apache.kafka.connect.util.ConnectorTaskId;
 
 /**
- * Makes the round of all pipelines. Each worker looks after the parts that it runs, so nothing is
- * restarted twice, and no worker is needed in particular.
+ * Periodically checks all pipelines. Each worker supervises only the connectors and tasks that it runs, so nothing is restarted twice and no particular worker is required.
  */
 final class Supervisor {
 
@@ -53,10 +52,9 @@ final class Supervisor {
   }
 
   /**
-   * Restarts what is due, and tells how all are. For one thread at a time.
-   *
-   * @param refused why files were not applied, by the names of their pipelines
-   */
+ * Performs the restarts that are due and returns the status of all pipelines. This method is not thread-safe.
+ * @param refused the errors of files that were not applied, by pipeline name
+ */
   List<PipelineStatus> round(Map<String, String> refused) {
     Map<String, ConnectorInfo> connectors = new TreeMap<>();
     herder.connectors().forEach(name -> connectors.computeIfAbsent(name, herder::connectorInfo));
@@ -82,7 +80,7 @@ final class Supervisor {
               PipelineStatus.State.REFUSED,
               0,
               0,
-              fault + (all.containsKey(name) ? " (it runs on as it was)" : ""));
+              fault + (all.containsKey(name) ? " (the previous configuration is still running)" : ""));
       all.put(name, status.with(Stream.concat(status.parts().stream(), Stream.of(file)).toList()));
     });
     return List.copyOf(all.values());
@@ -143,15 +141,14 @@ final class Supervisor {
   private static String remark(ConnectorInfo connector, boolean hasSeenNothing) {
     Map<String, String> settings = connector.config();
     if (!ConnectorSettings.isAsApplied(settings)) {
-      return "made or changed by REST: 'bin/milena connect apply FILE --dry-run' shows how it"
-          + " differs from a file";
+      return "created or changed through the REST API: 'bin/milena connect apply FILE --dry-run' shows how it differs from a file";
     }
     String uncopied = settings.get(ConnectorSettings.UNCOPIED_TABLES);
     if (uncopied != null) {
       return ConnectorSettings.uncopiedRemark(connector.name(), uncopied);
     }
     return hasSeenNothing && connector.type() == ConnectorType.SINK
-        ? "no record has come from %s yet"
+        ? "no records received from %s yet"
             .formatted(settings.getOrDefault("topics", settings.get("topics.regex")))
         : "";
   }
@@ -172,8 +169,8 @@ final class Supervisor {
   }
 
   /**
-   * Connect makes these topics with one partition. One that cannot be asked now counts as empty.
-   */
+ * Counts the records in dead-letter topics, which Connect creates with one partition. A topic whose offsets are unavailable counts as empty.
+ */
   private Map<String, Long> count(Set<String> topics) {
     Map<String, CompletableFuture<Long>> asked = new HashMap<>();
     for (String topic : topics) {

@@ -20,8 +20,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What Connect tells only its log: at which record a task has failed, and why one that counts as
- * running tries the same again and again.
+ * Captures information that Connect only logs: the record at which a task failed, and the error that a task keeps retrying while it is reported as running.
  */
 final class Troubles extends UnsynchronizedAppenderBase<ILoggingEvent> {
 
@@ -34,7 +33,9 @@ final class Troubles extends UnsynchronizedAppenderBase<ILoggingEvent> {
               + " keySchema=",
           Pattern.DOTALL);
 
-  /** Longer than the pauses of connectors that retry by themselves: Debezium's are 10 s. */
+  /**
+ * How long an error counts as recent. It exceeds the backoff of connectors that retry internally (10 seconds for Debezium).
+ */
   private static final Duration RECENT = Duration.ofSeconds(20);
 
   private record Trouble(String cause, long atNanos) {}
@@ -72,7 +73,7 @@ final class Troubles extends UnsynchronizedAppenderBase<ILoggingEvent> {
   }
 
   private static String sourceRecord(String topic, String key, String offset) {
-    // The offsets of a snapshot, and the addresses that stand for bytes, differ from run to run.
+    // Snapshot offsets and the identity hashes printed for byte arrays differ between runs.
     String which =
         key.equals("null")
             ? "from " + offset
@@ -90,24 +91,32 @@ final class Troubles extends UnsynchronizedAppenderBase<ILoggingEvent> {
             String.valueOf(record.sourceOffset())));
   }
 
-  /** The last one that a converter, a transform or the sink has refused; empty if none. */
+  /**
+ * Returns the last record that a converter, a transform or the sink rejected; empty if there is none.
+ */
   String lastRecord(Origin origin) {
     return records.getOrDefault(origin, "");
   }
 
-  /** Why it got nowhere of late. */
+  /**
+ * Returns the recent transient error of a connector or task, if any.
+ */
   Optional<String> recent(Origin origin) {
     return Optional.ofNullable(troubles.get(origin))
         .filter(trouble -> System.nanoTime() - trouble.atNanos < RECENT.toNanos())
         .map(Trouble::cause);
   }
 
-  /** It moves records again. */
+  /**
+ * Clears the recent error once records flow again.
+ */
   void over(Origin origin) {
     troubles.remove(origin);
   }
 
-  /** Forgets all but those of these pipelines. */
+  /**
+ * Discards the state of all pipelines except the given ones.
+ */
   void retain(Collection<String> pipelines) {
     records.keySet().removeIf(origin -> !pipelines.contains(origin.pipeline()));
     troubles.keySet().removeIf(origin -> !pipelines.contains(origin.pipeline()));

@@ -8,8 +8,7 @@ import org.apache.kafka.common.config.ConfigData;
 import org.apache.kafka.common.config.provider.ConfigProvider;
 
 /**
- * {@code ${worker:bootstrap.servers}} and the settings of the worker's login, for connectors that
- * make clients of their own: so the worker's password is not stored with their settings.
+ * Provides {@code ${worker:bootstrap.servers}} and the worker's authentication settings to connectors that create their own clients, so that the worker's password is not stored in their configuration.
  */
 public final class WorkerConfigProvider implements ConfigProvider {
 

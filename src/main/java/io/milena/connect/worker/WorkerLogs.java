@@ -30,14 +30,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.MDC;
 
-/** A log for each pipeline, and one for the rest. Each is kept to 30 MB. */
+/**
+ * Configures one log for each pipeline and one for everything else. Each log is limited to 30 MB.
+ */
 final class WorkerLogs {
 
   private static final String CONTEXT = "connector.context";
   private static final FileSize FILE_SIZE = FileSize.valueOf("10MB");
   private static final int OLD_FILES = 2;
 
-  /** Connect marks its own threads; those that a task starts, as Debezium's do, inherit by this. */
+  /**
+ * The logging context for threads that a task starts, as Debezium does. Connect sets the context only on its own threads.
+ */
   private static final ThreadLocal<String> INHERITED =
       new InheritableThreadLocal<>() {
         @Override
@@ -54,11 +58,10 @@ final class WorkerLogs {
       };
 
   /**
-   * Whom a thread works for.
-   *
-   * @param pipeline empty for the worker itself
-   * @param task its number; {@link #CONNECTOR} for the connector
-   */
+ * The connector or task that a thread works for.
+ * @param pipeline the pipeline name, or empty for the worker itself
+ * @param task the task number, or {@link #CONNECTOR} for the connector
+ */
   record Origin(String pipeline, int task) {
 
     static final int CONNECTOR = -1;
@@ -78,7 +81,9 @@ final class WorkerLogs {
 
   private WorkerLogs() {}
 
-  /** Sets them up, with {@code troubles} reading along. */
+  /**
+ * Configures logging, and attaches {@code troubles} as an additional appender.
+ */
   static void open(WorkerDirectory directory, Troubles troubles, boolean isDebug) {
     INHERITED.set("");
     LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
@@ -90,7 +95,8 @@ final class WorkerLogs {
     root.setLevel(Level.INFO);
     root.addAppender(started(files, context));
     root.addAppender(started(troubles, context));
-    // It would write whole records into the log: Troubles tells where they are.
+    // This logger would write entire records to the log. The error appender logs only their
+    // position.
     var records = context.getLogger(LogReporter.class);
     records.setAdditive(false);
     records.addAppender(troubles);
@@ -98,14 +104,16 @@ final class WorkerLogs {
     if (!isDebug) {
       Stream.of("org.apache.kafka", "org.eclipse.jetty", "org.hibernate", "com.mchange")
           .forEach(name -> context.getLogger(name).setLevel(Level.WARN));
-      // A line a second while a topic is not there yet, and hundreds while a node is away.
+      // These log a line per second while a topic is missing, and hundreds while a node is down.
       context.getLogger(NetworkClient.class).setLevel(Level.ERROR);
       context.getLogger(PartitionLeaderStrategy.class).setLevel(Level.OFF);
       java.util.logging.Logger.getLogger("").setLevel(java.util.logging.Level.SEVERE);
     }
   }
 
-  /** Has what this thread logs go to a pipeline's log, until it is closed. */
+  /**
+ * Routes this thread's log messages to a pipeline's log until the result is closed.
+ */
   static LoggingContext of(String pipeline) {
     return LoggingContext.forConnector(pipeline);
   }

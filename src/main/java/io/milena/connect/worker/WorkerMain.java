@@ -37,7 +37,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A worker. Its one argument is its directory, where {@code connect start} has left the settings.
+ * The entry point of a worker. Its only argument is the worker directory, to which {@code connect start} has written the settings.
  */
 public final class WorkerMain {
 
@@ -46,7 +46,9 @@ public final class WorkerMain {
   private static final int EXIT_FAILURE = 1;
   private static final int EXIT_USAGE = 2;
 
-  /** Never closed: its lock tells that this process is there, for as long as it is. */
+  /**
+ * The PID file. It is never closed, because its lock shows that this process is alive.
+ */
   private static @Nullable FileChannel pid;
 
   private WorkerMain() {}
@@ -74,7 +76,7 @@ public final class WorkerMain {
       System.err.println(
           "milena: the worker cannot start: "
               + cause
-              + (isPortInUse(failure) ? ": name another port with --listen" : ""));
+              + (isPortInUse(failure) ? ": choose another port with --listen" : ""));
       System.exit(failure instanceof ConfigException ? EXIT_USAGE : EXIT_FAILURE);
     }
   }
@@ -82,7 +84,7 @@ public final class WorkerMain {
   private static void occupy(WorkerDirectory directory) throws IOException {
     pid = FileChannel.open(directory.pid(), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
     if (pid.tryLock() == null) {
-      throw new IOException("another runs on " + directory.path());
+      throw new IOException("another worker is already running in " + directory.path());
     }
     pid.truncate(0).write(UTF_8.encode(ProcessHandle.current().pid() + "\n"));
   }
@@ -133,7 +135,7 @@ public final class WorkerMain {
       boolean isFormerSelf = settings.getOrDefault("listeners", "").endsWith("//" + other.worker());
       if (!isFormerSelf && (other.standalone() || WorkerSettings.isStandalone(settings))) {
         throw new ConfigException(
-            "a standalone worker is a group of its own, and worker %s is in this one: name another with --group"
+            "a standalone worker cannot share a group, and worker %s is already in this one: choose another group with --group"
                 .formatted(other.worker()));
       }
     }
@@ -152,7 +154,7 @@ public final class WorkerMain {
       REST       %s
       data       %s
       pipelines  %s
-    %s'bin/milena connect status' shows how they are, 'connect stop' stops the worker.
+    %s'bin/milena connect status' shows their status; 'connect stop' stops the worker.
     """
         .formatted(
             ProcessHandle.current().pid(),

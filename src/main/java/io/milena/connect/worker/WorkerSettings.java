@@ -16,7 +16,9 @@ import org.apache.kafka.common.config.provider.EnvVarConfigProvider;
 import org.apache.kafka.common.config.provider.FileConfigProvider;
 import org.apache.kafka.connect.json.JsonConverter;
 
-/** A worker's settings: what it was given, over defaults with which it works on any cluster. */
+/**
+ * Builds a worker's configuration: the given settings, applied over defaults that work on any cluster.
+ */
 final class WorkerSettings {
 
   private static final String JSON = JsonConverter.class.getName();
@@ -24,10 +26,9 @@ final class WorkerSettings {
   private WorkerSettings() {}
 
   /**
-   * All of them.
-   *
-   * @throws ConfigException if the REST port would be a way around the cluster's logins
-   */
+ * Returns the complete configuration.
+ * @throws ConfigException if the REST port would bypass the cluster's authentication
+ */
   static Map<String, String> of(Map<String, String> given, WorkerDirectory directory) {
     Map<String, String> all = new TreeMap<>();
     all.put("listeners", "http://127.0.0.1:8083");
@@ -63,7 +64,7 @@ final class WorkerSettings {
     all.put("offset.storage.partitions", "3");
     all.put("status.storage.partitions", "1");
     all.put("exactly.once.source.support", "enabled");
-    // With the 10 s until a worker is missed, its tasks go on elsewhere after 20 s.
+    // Together with the 10 s to detect a dead worker, its tasks resume elsewhere after 20 s.
     all.put("scheduled.rebalance.max.delay.ms", "10000");
     all.put("consumer.session.timeout.ms", "10000");
   }
@@ -71,10 +72,10 @@ final class WorkerSettings {
   private static void addClients(Map<String, String> all, Map<String, String> given) {
     all.put("consumer.isolation.level", "read_committed");
     all.put("consumer.allow.auto.create.topics", "false");
-    // How soon a sink with topics.regex sees a new topic.
+    // This determines how soon a sink with topics.regex sees a new topic.
     all.put("consumer.metadata.max.age.ms", "5000");
     all.put("producer.batch.size", "131072");
-    // Schemas in each record are the same text again and again.
+    // Schemas embedded in every record are repetitive and compress well.
     all.put("producer.compression.type", "lz4");
     all.put("config.providers.env.class", EnvVarConfigProvider.class.getName());
     all.put("config.providers.file.class", FileConfigProvider.class.getName());
@@ -95,20 +96,19 @@ final class WorkerSettings {
         Stream.of("listeners", "admin.listeners")
             .flatMap(setting -> Pipeline.items(all, setting).stream())
             .allMatch(listener -> RestGuard.isLoopback(listener.replaceFirst(".*://", "")));
-    // A variable that is not set stays as it is written.
+    // The placeholder of an unset variable is left unresolved.
     boolean hasPassword = !all.getOrDefault(WorkerDirectory.REST_PASSWORD, "").matches("|\\$\\{.*");
     if (!hasPassword && (isSecured || !isLocal)) {
       throw new ConfigException(
-          "who reaches a worker's REST port has its rights and its secrets, so %s it takes a password: set %s in the file of --config, the same for all workers"
+          "a worker's REST port gives access to its permissions and secrets, so a password is required %s: set %s in the --config file, to the same value on all workers"
               .formatted(
-                  isSecured ? "in a secured cluster" : "beyond the loopback",
+                  isSecured ? "in a secured cluster" : "on a non-loopback address",
                   WorkerDirectory.REST_PASSWORD));
     }
     if (hasPassword
         && !all.getOrDefault("connect.protocol", "sessioned").equalsIgnoreCase("sessioned")) {
       throw new ConfigException(
-          "leave connect.protocol out: only with 'sessioned' do workers sign what they ask of each"
-              + " other");
+          "remove connect.protocol: workers sign their requests to each other only with the default, 'sessioned'");
     }
   }
 
@@ -120,14 +120,18 @@ final class WorkerSettings {
     return Boolean.parseBoolean(settings.get(WorkerDirectory.STANDALONE));
   }
 
-  /** The names of those by which clients log in. */
+  /**
+ * Returns the names of the settings with which clients authenticate.
+ */
   static Set<String> login(Map<String, String> settings) {
     return settings.keySet().stream()
         .filter(setting -> setting.matches("(security|sasl|ssl)\\..*"))
         .collect(Collectors.toSet());
   }
 
-  /** Those that a client needs. */
+  /**
+ * Returns the settings that a Kafka client needs.
+ */
   static Map<String, Object> client(Map<String, String> settings) {
     Map<String, Object> client = new HashMap<>(settings);
     client.keySet().retainAll(login(settings));

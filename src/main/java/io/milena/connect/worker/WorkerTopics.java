@@ -35,7 +35,9 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A worker's end of the two topics by which it reports and is asked. */
+/**
+ * A worker's access to the two topics for its reports and requests.
+ */
 final class WorkerTopics {
 
   private static final Logger LOG = LoggerFactory.getLogger(WorkerTopics.class);
@@ -46,7 +48,9 @@ final class WorkerTopics {
   private final KafkaProducer<byte[], byte[]> producer;
   private final KafkaConsumer<byte[], byte[]> consumer;
 
-  /** Makes the topics if need be. */
+  /**
+ * Creates the topics if they do not exist.
+ */
   WorkerTopics(WorkerGroup group, Admin admin, Map<String, Object> client)
       throws InterruptedException, ExecutionException {
     this.group = group;
@@ -85,7 +89,9 @@ final class WorkerTopics {
         new KafkaConsumer<>(settings, new ByteArrayDeserializer(), new ByteArrayDeserializer());
   }
 
-  /** The workers that are there already. Requests are heard from now on. */
+  /**
+ * Returns the workers that are already running, and starts receiving requests.
+ */
   Overview join() {
     Overview others = Overview.read(consumer, group);
     consumer.assign(List.of(group.requests(), group.reports()));
@@ -133,7 +139,9 @@ final class WorkerTopics {
         });
   }
 
-  /** Sends what is left, if the cluster takes it soon. */
+  /**
+ * Closes the producer, waiting briefly for pending records to be sent.
+ */
   void close() {
     producer.close(WorkerReport.INTERVAL);
   }

@@ -1,7 +1,5 @@
 /**
- * The process of {@code bin/milena connect start}: Apache Kafka's Connect runtime as it is, and
- * around it what applies files, restarts what has failed, reports, and guards the REST port. No
- * node and no command loads a class below {@code io.milena.connect}.
+ * The worker process that {@code bin/milena connect start} launches. It runs Apache Kafka's unmodified Connect runtime, and additionally applies pipeline files, restarts failed tasks, publishes reports and protects the REST port. Nodes and CLI commands never load a class under {@code io.milena.connect}.
  */
 @NullMarked
 package io.milena.connect.worker;

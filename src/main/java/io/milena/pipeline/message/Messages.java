@@ -14,7 +14,9 @@ import java.io.IOException;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Messages as bytes. Unknown fields are passed over, so that a later release can add some. */
+/**
+ * Serializes worker messages as JSON. Unknown fields are ignored, so that later releases can add fields.
+ */
 public final class Messages {
 
   private static final ObjectMapper JSON =
@@ -28,17 +30,23 @@ public final class Messages {
 
   private Messages() {}
 
-  /** A message, or a part of one, as it is shown to scripts. */
+  /**
+ * Returns a message, or part of one, as the JSON that is shown to scripts.
+ */
   public static JsonNode tree(Object message) {
     return JSON.valueToTree(message);
   }
 
-  /** A message as a record's value. */
+  /**
+ * Serializes a message as a record value.
+ */
   public static byte[] bytes(Object message) {
     return tree(message).toString().getBytes(UTF_8);
   }
 
-  /** Empty for what is no such message: anybody with the right may write to a topic. */
+  /**
+ * Deserializes a message. Returns empty if it is malformed, because any authorized client can write to the topic.
+ */
   public static <T> Optional<T> read(byte @Nullable [] value, Class<T> type) {
     try {
       return value == null ? Optional.empty() : Optional.ofNullable(JSON.readValue(value, type));

@@ -17,20 +17,23 @@ import org.apache.kafka.clients.consumer.OffsetAndTimestamp;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * A group of workers, put together from what each has said.
- *
- * @param workers the last report of each that is there, the newest last
+ * The status of a worker group, assembled from the workers' reports.
+ * @param workers the latest report of each live worker, the most recent last
  */
 public record Overview(List<WorkerReport> workers) {
 
-  /** From the reports of the last {@link WorkerReport#LIFETIME}, in the order of their topic. */
+  /**
+ * Builds an overview from the reports of the last {@link WorkerReport#LIFETIME}, in offset order.
+ */
   public static Overview of(List<WorkerReport> reports) {
     SequencedMap<String, WorkerReport> last = new LinkedHashMap<>();
     reports.forEach(report -> last.putLast(report.worker(), report));
     return new Overview(last.values().stream().filter(report -> !report.leaving()).toList());
   }
 
-  /** Reads those reports with a consumer, which is assigned to their topic for that. */
+  /**
+ * Reads the recent reports. The consumer is reassigned to the reports topic.
+ */
   public static Overview read(KafkaConsumer<byte[], byte[]> consumer, WorkerGroup group) {
     TopicPartition partition = group.reports();
     List<WorkerReport> reports = new ArrayList<>();
@@ -51,12 +54,16 @@ public record Overview(List<WorkerReport> workers) {
     return of(reports);
   }
 
-  /** Whether the worker of this id is there. */
+  /**
+ * Returns whether the worker with the given ID is alive.
+ */
   public boolean has(String worker) {
     return workers.stream().anyMatch(report -> report.worker().equals(worker));
   }
 
-  /** The workers' ids and the pipelines, for scripts. */
+  /**
+ * Returns the worker IDs and the pipelines as JSON for scripts.
+ */
   public ObjectNode json() {
     ObjectNode json = JsonNodeFactory.instance.objectNode();
     json.set(
@@ -64,12 +71,16 @@ public record Overview(List<WorkerReport> workers) {
     return json.set("pipelines", Messages.tree(pipelines()));
   }
 
-  /** Whom to ask: the one that spoke last is the least likely to be gone. */
+  /**
+ * Returns the worker to send a request to: the one that reported last, which is the most likely to be alive.
+ */
   public Optional<String> workerToAsk() {
     return workers.isEmpty() ? Optional.empty() : Optional.of(workers.getLast().worker());
   }
 
-  /** All pipelines by their names, each part as the worker tells it that runs it. */
+  /**
+ * Returns all pipelines sorted by name. The status of each connector and task comes from the worker that runs it.
+ */
   public List<PipelineStatus> pipelines() {
     Map<String, PipelineStatus> newest = new TreeMap<>();
     Map<String, Map<String, Part>> parts = new HashMap<>();
@@ -91,7 +102,9 @@ public record Overview(List<WorkerReport> workers) {
         .toList();
   }
 
-  /** Connect goes on calling the tasks of a dead worker running. */
+  /**
+ * Corrects a status that another worker reported. Connect continues to report the tasks of a dead worker as running.
+ */
   private Part hearsay(Part part) {
     return has(part.worker())
         ? part
@@ -101,6 +114,6 @@ public record Overview(List<WorkerReport> workers) {
             PipelineStatus.State.WAITING,
             0,
             0,
-            "worker %s is gone: another takes over".formatted(part.worker()));
+            "worker %s is gone: waiting for another worker to take over".formatted(part.worker()));
   }
 }

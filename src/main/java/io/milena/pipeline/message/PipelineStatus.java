@@ -9,16 +9,14 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * How a pipeline is.
- *
- * @param type source or sink; empty where that is not known
- * @param connector simple name of its class
- * @param topics that it has read or written
- * @param deadLetterTopic empty if it has none
- * @param deadLetters how many records are there
- * @param skippedByWorker how many records {@code errors.tolerance=all} has skipped, including dead
- *     letters, by the worker that skipped them; absent in the reports of older workers
- * @param remark what else is to be known of it; may be empty
+ * The status of a pipeline.
+ * @param type "source" or "sink", or empty if unknown
+ * @param connector the simple name of the connector class
+ * @param topics the topics that it has read or written
+ * @param deadLetterTopic the dead-letter topic, or empty if it has none
+ * @param deadLetters the number of records in the dead-letter topic
+ * @param skippedByWorker how many records {@code errors.tolerance=all} has skipped, including dead letters, by the worker that skipped them; absent in the reports of older workers
+ * @param remark additional information; may be empty
  * @param parts the connector and its tasks
  */
 public record PipelineStatus(
@@ -32,45 +30,60 @@ public record PipelineStatus(
     String remark,
     List<Part> parts) {
 
-  /** From good to bad: a pipeline is as its worst part. */
+  /**
+ * The states, from best to worst. A pipeline has the state of its worst part.
+ */
   public enum State {
     RUNNING,
     PAUSED,
     STOPPED,
-    /** For a worker to take it. */
+    /**
+ * Waiting to be assigned to a worker.
+ */
     WAITING,
-    /** It has failed, and is tried again by itself. */
+    /**
+ * Failed, and will be retried automatically.
+ */
     RETRYING,
-    /** Its file has faults. */
+    /**
+ * The pipeline's file has errors.
+ */
     REFUSED,
-    /** It waits for a person. */
+    /**
+ * Failed, and needs an operator to intervene.
+ */
     FAILED
   }
 
   /**
-   * Something of a pipeline that is on one worker.
-   *
-   * @param name "connector", "task N", or "file" for one that was refused
-   * @param records since it was started
-   * @param rate records a second, of late
-   * @param cause of its last trouble, in a sentence; may be empty
-   */
+ * The status of a connector or task on one worker.
+ * @param name "connector", "task N", or "file" for a rejected file
+ * @param records the number of records since it started
+ * @param rate the recent rate in records per second
+ * @param cause a one-sentence description of its last error; may be empty
+ */
   public record Part(
       String name, String worker, State state, long records, double rate, String cause) {}
 
-  /** That of its worst part. */
+  /**
+ * Returns the state of the worst part.
+ */
   @JsonProperty
   public State state() {
     return parts.stream().map(Part::state).max(Comparator.naturalOrder()).orElse(State.WAITING);
   }
 
-  /** Records a second, of all tasks. */
+  /**
+ * Returns the total rate of all tasks, in records per second.
+ */
   @JsonProperty
   public double rate() {
     return parts.stream().mapToDouble(Part::rate).sum();
   }
 
-  /** Of all tasks, since each was started. */
+  /**
+ * Returns the total number of records of all tasks, each counted since it started.
+ */
   @JsonProperty
   public long records() {
     return parts.stream().mapToLong(Part::records).sum();
@@ -82,7 +95,9 @@ public record PipelineStatus(
     return skippedByWorker.values().stream().mapToLong(Long::longValue).sum();
   }
 
-  /** That of its worst part that has one, else the remark. */
+  /**
+ * Returns the error of the worst part that has one, or else the remark.
+ */
   @JsonProperty
   public String cause() {
     return parts.stream()
@@ -92,7 +107,9 @@ public record PipelineStatus(
         .orElse(remark);
   }
 
-  /** The same with other parts. */
+  /**
+ * Returns a copy with the given parts.
+ */
   public PipelineStatus with(List<Part> others) {
     return new PipelineStatus(
         name,

@@ -8,7 +8,9 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.TimeoutException;
 
-/** Reads what is in a partition already. */
+/**
+ * Reads a range of existing records from a partition.
+ */
 public final class Ranges {
 
   private static final Duration POLL = Duration.ofMillis(100);
@@ -17,10 +19,9 @@ public final class Ranges {
   private Ranges() {}
 
   /**
-   * Hands on the records from {@code start} to before {@code end}; the consumer is assigned anew.
-   *
-   * @throws TimeoutException if it gets no further for 15 s
-   */
+ * Passes the records from {@code start} (inclusive) to {@code end} (exclusive) to an action. The consumer is reassigned to the partition.
+ * @throws TimeoutException if there is no progress for 15 seconds
+ */
   public static void read(
       KafkaConsumer<byte[], byte[]> consumer,
       TopicPartition partition,

@@ -5,10 +5,9 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * What was done with a pipeline's file, or in a dry run would be.
- *
- * @param differences from the connector that runs
- * @param samples of a dry run: for each record what it is after each stage
+ * The result of applying a pipeline file, or the predicted result in a dry run.
+ * @param differences the differences from the running connector
+ * @param samples in a dry run, each sample record as it is after each stage
  */
 public record Verdict(
     String name,
@@ -18,7 +17,9 @@ public record Verdict(
     List<Finding> findings,
     List<List<Stage>> samples) {
 
-  /** What becomes of the connector. One whose file is refused runs on as it was. */
+  /**
+ * The effect on the connector. If its file is rejected, it keeps running unchanged.
+ */
   public enum Change {
     CREATED,
     CHANGED,
@@ -28,13 +29,12 @@ public record Verdict(
   }
 
   /**
-   * A record on its way.
-   *
-   * @param name "read", or the transform that it has passed
-   * @param topic empty where the record was dropped
-   * @param key as JSON, cut off if long
-   * @param value likewise
-   */
+ * A sample record after one processing stage.
+ * @param name "read", or the name of the transform that was applied
+ * @param topic the record's topic, or empty if the record was dropped
+ * @param key the key as JSON, truncated if long
+ * @param value the value as JSON, truncated if long
+ */
   public record Stage(String name, String topic, String key, String value) {}
 
   /** Returns the verdict for a removed connector, with warnings about what it leaves behind. */
@@ -42,12 +42,16 @@ public record Verdict(
     return new Verdict(name, name, Change.REMOVED, List.of(), warnings, List.of());
   }
 
-  /** Its faults, each with file and line. */
+  /**
+ * Returns all errors on one line, each with its file name and line number.
+ */
   public String faultsInALine() {
     return faults().stream().map(fault -> fault.in(fileName)).collect(Collectors.joining("; "));
   }
 
-  /** The findings for which it is refused. */
+  /**
+ * Returns the findings that cause the file to be rejected.
+ */
   public List<Finding> faults() {
     return findings.stream().filter(each -> each.severity() == Finding.Severity.FAULT).toList();
   }

@@ -3,20 +3,22 @@ package io.milena.pipeline.message;
 import java.util.List;
 
 /**
- * What became of a {@link WorkerRequest}.
- *
- * @param status as in HTTP: 200 also where files have faults; 404, 409, 500 and others with a
- *     refusal
- * @param refusal why it was not done; empty if it was
+ * The response to a {@link WorkerRequest}.
+ * @param status an HTTP status code: 200 even if files have errors, or 404, 409, 500 or another error code if the request failed
+ * @param refusal the error message, or empty on success
  */
 public record WorkerAnswer(int status, String refusal, List<Verdict> pipelines) {
 
-  /** It was done. */
+  /**
+ * Returns a successful response.
+ */
   public static WorkerAnswer done(List<Verdict> pipelines) {
     return new WorkerAnswer(200, "", pipelines);
   }
 
-  /** It was not. */
+  /**
+ * Returns an error response.
+ */
   public static WorkerAnswer refused(int status, String refusal) {
     return new WorkerAnswer(status, refusal, List.of());
   }

@@ -4,12 +4,10 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * What a worker says every {@link #INTERVAL}: all pipelines of its group, with rates and causes for
- * the parts that it runs itself.
- *
- * @param worker its id, HOST:PORT of its REST API
- * @param leaving whether this is its last word
- * @param connectors simple names of the classes that it has
+ * The report that a worker publishes every {@link #INTERVAL}. It lists all pipelines of the group, with rates and errors for the connectors and tasks that this worker runs.
+ * @param worker the worker ID, which is the HOST:PORT of its REST API
+ * @param leaving whether this is the worker's last report before it stops
+ * @param connectors the simple names of the installed connector classes
  */
 public record WorkerReport(
     String worker,
@@ -18,9 +16,13 @@ public record WorkerReport(
     List<String> connectors,
     List<PipelineStatus> pipelines) {
 
-  /** Between two reports of a worker. */
+  /**
+ * The interval between a worker's reports.
+ */
   public static final Duration INTERVAL = Duration.ofSeconds(2);
 
-  /** A worker that has said nothing for so long counts as gone. */
+  /**
+ * A worker that has not reported for this long is considered dead.
+ */
   public static final Duration LIFETIME = Duration.ofSeconds(10);
 }

@@ -11,18 +11,20 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a worker is asked. The record's key is that worker's id; the key of the {@link WorkerAnswer}
- * is this request's id.
- *
- * @param subject the name of a pipeline; with files the directory of which they are all, or empty
- * @param files for {@link Action#APPLY} and {@link Action#DRY_RUN}
+ * A request to a worker. The record's key is the worker's ID, and the key of the {@link WorkerAnswer} is the request's ID.
+ * @param subject the name of a pipeline; for a request with files, the directory whose complete contents they are, or empty
+ * @param files the files for {@link Action#APPLY} and {@link Action#DRY_RUN}
  */
 public record WorkerRequest(String id, Action action, String subject, List<PipelineFile> files) {
 
-  /** How long an answer is waited for. A request that is older is not begun any more. */
+  /**
+ * The time to wait for a response. Workers ignore requests that are older than this.
+ */
   public static final Duration PATIENCE = Duration.ofMinutes(3);
 
-  /** As the commands of the same names. */
+  /**
+ * The actions, which correspond to the commands of the same names.
+ */
   public enum Action {
     APPLY,
     DRY_RUN,
@@ -33,14 +35,18 @@ public record WorkerRequest(String id, Action action, String subject, List<Pipel
     REMOVE
   }
 
-  /** Its answer, if that is the record of this key and value. */
+  /**
+ * Returns the response if the record with this key and value is the response to this request.
+ */
   public Optional<WorkerAnswer> answerIn(byte @Nullable [] key, byte @Nullable [] value) {
     return Arrays.equals(key, id.getBytes(UTF_8))
         ? Messages.read(value, WorkerAnswer.class)
         : Optional.empty();
   }
 
-  /** One with an id of its own. */
+  /**
+ * Creates a request with a unique ID.
+ */
   public static WorkerRequest of(Action action, String subject, List<PipelineFile> files) {
     return new WorkerRequest(UUID.randomUUID().toString(), action, subject, files);
   }

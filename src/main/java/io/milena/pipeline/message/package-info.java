@@ -1,7 +1,5 @@
 /**
- * What workers say and are asked, as JSON in two topics of their group. The command line and the
- * node talk to workers only so: the cluster's logins and ACLs decide who may, nobody has to reach a
- * worker's port, and a node connects to no address that somebody could name.
+ * The reports, requests and responses of workers, stored as JSON in two topics of their group. The CLI and the node communicate with workers only through these topics. As a result, the cluster's authentication and ACLs control access, no client needs to reach a worker's port, and a node never connects to an address that a client supplied.
  */
 @NullMarked
 package io.milena.pipeline.message;
