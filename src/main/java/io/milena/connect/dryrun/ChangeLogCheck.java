@@ -16,12 +16,13 @@ import java.util.Map;
 import java.util.concurrent.ExecutionException;
 
 /**
- * Part of step 4: whether a database will tell Debezium of its changes. As installed, most do not,
- * and neither the login nor a snapshot shows that.
+ * Part of step 4: checks that a database logs the changes that Debezium needs. Most do not by default, and neither connecting nor taking a snapshot reveals that.
  */
 final class ChangeLogCheck {
 
-  /** What is said unless {@code holds}, an expression of SQL, is true. */
+  /**
+ * A finding that is reported unless the SQL expression {@code holds} is true.
+ */
   private record Condition(String holds, Severity severity, String text) {}
 
   private static final List<Condition> POSTGRES =
@@ -29,34 +30,32 @@ final class ChangeLogCheck {
           new Condition(
               "current_setting('wal_level') = 'logical'",
               Severity.FAULT,
-              "PostgreSQL does not log changes of rows: ALTER SYSTEM SET wal_level = logical, and"
-                  + " restart it"),
-          // Hosted databases give this right by roles of their own.
+              "PostgreSQL does not log row changes: run ALTER SYSTEM SET wal_level = logical, and restart it"),
+          // Hosted databases grant this privilege through their own roles.
           new Condition(
               "(SELECT rolreplication OR rolsuper FROM pg_roles WHERE rolname = current_user)",
               Severity.WARNING,
-              "the user seems to lack the right to read changes: ALTER ROLE ... REPLICATION"),
+              "the user seems to lack the privilege to read changes: run ALTER ROLE ... REPLICATION"),
           new Condition(
               "has_database_privilege(current_database(), 'CREATE') OR EXISTS (SELECT FROM"
                   + " pg_publication)",
               Severity.WARNING,
-              "the user cannot make a publication: make one, name it in publication.name and set"
-                  + " publication.autocreate.mode = disabled"));
+              "the user cannot create a publication: create one, specify it in publication.name and set publication.autocreate.mode = disabled"));
 
   private static final List<Condition> BINLOG =
       List.of(
           new Condition(
               "@@log_bin AND @@global.binlog_format = 'ROW' AND @@global.binlog_row_image = 'FULL'",
               Severity.FAULT,
-              "the server does not log changes of rows: start it with log_bin, binlog_format = ROW"
-                  + " and binlog_row_image = FULL"),
+              "the server does not log row changes: start it with log_bin, binlog_format = ROW and binlog_row_image = FULL"),
           new Condition(
               "@@binlog_expire_logs_seconds NOT BETWEEN 1 AND 86400",
               Severity.WARNING,
-              "the server keeps its binlog for a day at most, and a pipeline that stands longer"
-                  + " must copy everything anew: raise binlog_expire_logs_seconds"));
+              "the server keeps its binlog for a day at most, so a pipeline that is down for longer must copy everything again: raise binlog_expire_logs_seconds"));
 
-  /** By the packages of Debezium's connectors, which are also the schemes of JDBC. */
+  /**
+ * The conditions by the package name of the Debezium connector, which is also the JDBC scheme.
+ */
   private static final Map<String, List<Condition>> CONDITIONS =
       Map.of("postgresql", POSTGRES, "mysql", BINLOG, "mariadb", BINLOG);
 
@@ -85,7 +84,7 @@ final class ChangeLogCheck {
             LOGIN,
             Severity.NOTE,
             "",
-            "it is not known whether the database logs its changes: " + Causes.sentence(failure));
+            "cannot determine whether the database logs its changes: " + Causes.sentence(failure));
       }
     }
   }

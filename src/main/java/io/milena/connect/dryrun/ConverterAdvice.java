@@ -8,7 +8,9 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.util.Arrays;
 
-/** Tells from a record's bytes which converter reads them. */
+/**
+ * Infers from a record's bytes which converter can read them.
+ */
 final class ConverterAdvice {
 
   private static final ObjectMapper JSON =
@@ -17,16 +19,15 @@ final class ConverterAdvice {
   private ConverterAdvice() {}
 
   /**
-   * What the bytes are, and the settings for that.
-   *
-   * @param side key or value
-   */
+ * Returns a description of the format of the bytes, with the settings that read it.
+ * @param side "key" or "value"
+ */
   static String of(String side, byte[] bytes) {
     String advice;
     JsonNode json = parse(bytes);
     if (bytes.length > Integer.BYTES && bytes[0] == 0) {
       advice =
-          "SIDEs look like those of a schema registry: set SIDE.converter = AvroConverter,"
+          "SIDEs appear to be in the schema registry's wire format: set SIDE.converter = AvroConverter,"
               + " ProtobufConverter or JsonSchemaConverter";
     } else if (hasSchema(bytes)) {
       advice =
@@ -40,13 +41,15 @@ final class ConverterAdvice {
       advice = "SIDEs are plain text: set SIDE.converter = StringConverter";
     } else {
       advice =
-          "SIDEs are no text: set SIDE.converter ="
+          "SIDEs are binary: set SIDE.converter ="
               + " org.apache.kafka.connect.converters.ByteArrayConverter";
     }
     return "the " + advice.replace("SIDE", side);
   }
 
-  /** Whether they are as JsonConverter writes them with schemas. */
+  /**
+ * Returns whether the bytes are in JsonConverter's format with an embedded schema.
+ */
   static boolean hasSchema(byte[] bytes) {
     JsonNode json = parse(bytes);
     return json.size() == 2 && json.has("schema") && json.has("payload");

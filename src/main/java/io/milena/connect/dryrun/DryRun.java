@@ -18,8 +18,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tries pipelines that belong together, sources first: what those would write is what sinks are
- * tried with whose topics have nothing yet. A fault in one step keeps no other from being done.
+ * Checks a set of related pipelines, sources first. A sink whose topics are still empty is tested with the records that the sources would write. An error in one step does not prevent the other steps from running.
  */
 public final class DryRun {
 
@@ -46,7 +45,9 @@ public final class DryRun {
     void run() throws Exception;
   }
 
-  /** Without records it does the first four steps, as before a pipeline is applied. */
+  /**
+ * Creates a dry run. Without records it runs only the first four steps, as is done before a pipeline is applied.
+ */
   public DryRun(Workplace worker, boolean withRecords) {
     this.worker = worker;
     this.withRecords = withRecords;
@@ -78,7 +79,7 @@ public final class DryRun {
     if (withRecords) {
       run(trial, Step.RECORDS, new RecordsStep(trial, wouldBeWritten)::run);
     }
-    // Last, for only records show which topics a source writes to.
+    // This step runs last, because only the sample records show which topics a source writes to.
     run(trial, Step.TOPICS, topics::run);
     run(trial, Step.TOPICS, () -> SchemaHistoryCheck.run(trial));
     if (!trial.isSink()) {
@@ -89,7 +90,7 @@ public final class DryRun {
 
   private void run(Trial trial, Step step, Check check) {
     if (!trial.hasConnector() && step != Step.SETTINGS && step != Step.TOPICS) {
-      trial.add(step, Severity.SKIPPED, "", "it takes the connector");
+      trial.add(step, Severity.SKIPPED, "", "the connector is not available");
       return;
     }
     try (LoaderSwap _ = worker.plugins().withClassLoader(trial.loader())) {
@@ -98,7 +99,7 @@ public final class DryRun {
       Thread.currentThread().interrupt();
       trial.fault(step, "", "the worker is stopping");
     } catch (Exception | LinkageError | RegistryUnavailableError failure) {
-      LOG.info("Step {} of the dry run of {} has failed", step, trial.pipeline.name(), failure);
+      LOG.info("Step {} of the dry run of {} failed", step, trial.pipeline.name(), failure);
       trial.fault(step, "", Causes.sentence(failure));
     }
   }

@@ -13,16 +13,17 @@ import java.util.Properties;
 import java.util.ServiceLoader;
 import org.apache.kafka.common.utils.Utils;
 
-/** Connections by the drivers that lie with a connector. */
+/**
+ * Opens database connections with the JDBC drivers in a connector's plugin.
+ */
 final class Jdbc {
 
   private Jdbc() {}
 
   /**
-   * Logs in; empty if no driver takes the URL.
-   *
-   * @param prefix of the settings with the user and the password
-   */
+ * Opens a connection. Returns empty if no driver accepts the URL.
+ * @param prefix the prefix of the user and password settings
+ */
   static Optional<Connection> connect(Trial trial, String url, String prefix) throws SQLException {
     return connect(trial, url, prefix, new Properties());
   }

@@ -14,8 +14,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.regex.Pattern;
 
 /**
- * Step 4: the login to the other system. Many connectors try it when they validate, and blame the
- * host for whatever goes wrong; for those of JDBC, which do not, it is tried here.
+ * Step 4: connects and authenticates to the external system. Many connectors do so during validation, and attribute any failure to the host setting. JDBC connectors do not, so this step connects for them.
  */
 final class LoginStep {
 
@@ -44,7 +43,9 @@ final class LoginStep {
     return FOR_LOGIN.matcher(setting).matches();
   }
 
-  /** Notes a failed login, at the setting that is most likely wrong. */
+  /**
+ * Reports a connection or authentication failure at the setting that is most likely wrong.
+ */
   static void refused(Trial trial, String blamed, String complaint) {
     String said =
         Causes.sentence(
@@ -71,7 +72,7 @@ final class LoginStep {
       trial.fault(
           LOGIN,
           blamed,
-          "the worker does not trust the certificate of the other system: name its authority in "
+          "the worker does not trust the certificate of the external system: specify its CA certificate in "
               + (trial.connector() instanceof SearchSinkConnector
                   ? "connection.ca.file"
                   : "the connector's trust store"));
@@ -88,31 +89,32 @@ final class LoginStep {
       return;
     }
     if (trial.isFaulty(LoginStep::isForLogin)) {
-      trial.add(LOGIN, SKIPPED, "", "a setting that it takes is wrong");
+      trial.add(LOGIN, SKIPPED, "", "a setting that this step needs is invalid");
     } else if (trial.setting(URL).startsWith("jdbc:")) {
       try {
         if (!trial.inConnector(this::logInByJdbc)) {
           trial.fault(
               LOGIN,
               URL,
-              "no driver takes this connection.url: 'bin/milena connect install jdbc --with"
-                  + " GROUP:ARTIFACT:VERSION' adds one");
+              "no driver accepts this connection.url: add one with 'bin/milena connect install jdbc --with GROUP:ARTIFACT:VERSION'");
         }
       } catch (ExecutionException failure) {
         refused(trial, URL, Causes.sentence(failure));
       }
     } else if (!trial.isDebeziumSource() && !(trial.connector() instanceof SearchSinkConnector)) {
       trial.add(
-          LOGIN, SKIPPED, "", "tried only as far as this connector does when it checks its values");
+          LOGIN, SKIPPED, "", "checked only to the extent that this connector's own validation does");
     } else if (trial.hasFault(Finding.Step.VALUES)) {
-      trial.add(LOGIN, SKIPPED, "", "nothing is known against it, but values are wrong");
+      trial.add(LOGIN, SKIPPED, "", "not fully checked, because some values are invalid");
     } else if (trial.isDebeziumSource()) {
       ChangeLogCheck.run(trial);
       AddedTablesCheck.run(trial);
     }
   }
 
-  /** Whether there is a driver. */
+  /**
+ * Connects through JDBC, and returns false if no driver accepts the URL.
+ */
   private boolean logInByJdbc() throws SQLException {
     Optional<java.sql.Connection> connection =
         Jdbc.connect(trial, trial.setting(URL), "connection.");

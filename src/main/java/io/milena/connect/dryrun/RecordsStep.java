@@ -33,7 +33,9 @@ import org.apache.kafka.connect.transforms.Transformation;
 import org.apache.kafka.connect.transforms.predicates.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Step 5: real records through converters and transforms, noted before and after each. */
+/**
+ * Step 5: passes real records through the converters and transforms, and captures each record before and after every transform.
+ */
 final class RecordsStep {
 
   private static final int COUNT = 3;
@@ -44,7 +46,9 @@ final class RecordsStep {
   private final List<ConsumerRecord<byte[], byte[]>> wouldBeWritten;
   private final PlainJson json = new PlainJson();
 
-  /** A source adds to {@code wouldBeWritten}; a sink reads there if its topics have nothing. */
+  /**
+ * A source adds its records to {@code wouldBeWritten}. A sink reads from that list if its topics are empty.
+ */
   RecordsStep(Trial trial, List<ConsumerRecord<byte[], byte[]>> wouldBeWritten) {
     this.trial = trial;
     this.wouldBeWritten = wouldBeWritten;
@@ -53,15 +57,15 @@ final class RecordsStep {
   void run() throws Exception {
     if (trial.isFaulty(
         setting -> setting.matches("\\w+\\.converter.*|topics.*|transforms|predicates.*"))) {
-      skip("a setting that it takes is wrong");
+      skip("a setting that this step needs is invalid");
     } else if (trial.isSink()) {
       trySink();
     } else if (trial.isFaulty(trial.connector().config().names()::contains)
         || trial.hasFault(Finding.Step.LOGIN)) {
-      skip("the source cannot be started like this");
+      skip("the source cannot be started with these settings");
     } else if (!SourceSamples.isHarmless(trial)) {
       skip(
-          "reading may change the other system: if it does not, set "
+          "reading may modify the external system: if it does not, set "
               + SourceSamples.ALLOWED
               + " = true");
     } else {
@@ -80,7 +84,7 @@ final class RecordsStep {
           RECORDS,
           Severity.WARNING,
           "table.include.list",
-          "the source gave no record: is what it is to read named rightly, and has it any data?");
+          "the source returned no records: check that the data to read is named correctly and is not empty");
     }
     for (SourceRecord read : records) {
       SourceRecord record = transform(read);
@@ -114,7 +118,7 @@ final class RecordsStep {
                   RECORDS,
                   Severity.NOTE,
                   setting,
-                  setting + " is not tried, as it may register schemas");
+                  setting + " is not tested, because it may register schemas");
             }
             return new byte[0];
           });
@@ -185,21 +189,19 @@ final class RecordsStep {
       trial.fault(
           RECORDS,
           "value.converter",
-          "the values have no schemas, which a JDBC sink makes its columns of: leave schemas.enable"
-              + " on, in the source and here");
+          "the values have no schemas, which a JDBC sink needs to derive its columns: keep schemas.enable = true in both the source and this sink");
     } else if (record.value() != null && record.valueSchema().type() != Schema.Type.STRUCT) {
       trial.fault(
           RECORDS,
           "value.converter",
-          "the values are of type %s, and a JDBC sink takes rows: name the converter that they were written by, or make a column of them by the transform HoistField$Value"
+          "the values are of type %s, but a JDBC sink needs rows: specify the converter that wrote them, or wrap them in a column with the transform HoistField$Value"
               .formatted(record.valueSchema().type().getName()));
     }
     if (trial.setting("primary.key.mode").equals("record_key") && record.keySchema() == null) {
       trial.fault(
           RECORDS,
           "primary.key.mode",
-          "record_key takes keys with schemas, and these records have none: let the source write"
-              + " them, or choose another mode");
+          "record_key requires keys with schemas, but these records have none: configure the source to write them, or choose another mode");
     }
   }
 
@@ -264,7 +266,9 @@ final class RecordsStep {
     }
   }
 
-  /** Null where a transform drops the record, or fails. */
+  /**
+ * Applies the transforms. Returns null if one of them drops the record or fails.
+ */
   private <R extends ConnectRecord<R>> @Nullable R transform(R read) throws ClassNotFoundException {
     List<Stage> stages = new ArrayList<>(List.of(stage("read", read)));
     trial.samples.add(stages);
@@ -272,7 +276,7 @@ final class RecordsStep {
     for (String alias : Pipeline.items(trial.settings, "transforms")) {
       String prefix = "transforms." + alias + ".";
       if (trial.isFaulty(setting -> setting.startsWith(prefix))) {
-        skip("the records get no further than to transform " + alias);
+        skip("the records cannot be processed past the invalid transform " + alias);
         return null;
       }
       if (trial.setting(prefix + "type").matches("(org\\.apache\\..*\\.)?Flatten\\$Value")) {
@@ -314,7 +318,7 @@ final class RecordsStep {
     }
   }
 
-  @SuppressWarnings("unchecked") // Transforms take both kinds of records.
+  @SuppressWarnings("unchecked") // Transforms accept both source and sink records.
   private <R extends ConnectRecord<R>> @Nullable R apply(String prefix, R record)
       throws ClassNotFoundException {
     try (Transformation<R> transform =
@@ -326,7 +330,7 @@ final class RecordsStep {
     }
   }
 
-  @SuppressWarnings("unchecked") // So do predicates.
+  @SuppressWarnings("unchecked") // Predicates accept both source and sink records.
   private <R extends ConnectRecord<R>> boolean isChosen(String transform, R record)
       throws ClassNotFoundException {
     String alias = trial.setting(transform + "predicate");

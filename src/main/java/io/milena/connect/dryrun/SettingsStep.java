@@ -32,17 +32,23 @@ import org.apache.kafka.connect.storage.Converter;
 import org.apache.kafka.connect.transforms.Transformation;
 import org.apache.kafka.connect.transforms.predicates.Predicate;
 
-/** Step 1: what Connect would pass over in silence, or answer with a page of Java objects. */
+/**
+ * Step 1: finds mistakes that Connect would silently ignore, or would report with a long dump of Java objects.
+ */
 final class SettingsStep {
 
-  /** Names settings that are right although the connector does not declare them. */
+  /**
+ * The setting that lists settings that are valid although the connector does not declare them.
+ */
   private static final String UNCHECKED = "milena.unchecked";
 
   private static final int MISSPELT_LETTERS_MAX = 2;
   private static final List<String> CONVERTERS =
       List.of("key.converter", "value.converter", "header.converter");
 
-  /** What is handed on to clients, drivers and libraries. */
+  /**
+ * The settings that are passed through to clients, drivers and libraries.
+ */
   private static final Pattern HANDED_ON =
       Pattern.compile(
           "((producer|consumer|admin)\\.override|(key|value|header)\\.converter|topic\\.creation|schema\\.history\\.internal"
@@ -56,7 +62,9 @@ final class SettingsStep {
   private final Map<String, String> written;
   private final Set<String> known = new TreeSet<>(Set.of(UNCHECKED, SourceSamples.ALLOWED));
 
-  /** Of transforms that are not there: nothing can be said of their settings. */
+  /**
+ * The prefixes of plugins that are not installed, whose settings cannot be checked.
+ */
   private final List<String> unknownPrefixes = new ArrayList<>();
 
   SettingsStep(Trial trial) {
@@ -110,7 +118,7 @@ final class SettingsStep {
           SETTINGS,
           WARNING,
           setting,
-          "%s is taken as it stands: write %s".formatted(value, value.replace("{", "{env:")));
+          "%s is used literally: write %s".formatted(value, value.replace("{", "{env:")));
     } else if (UrlPasswords.isWrittenIn(value)
         || (Pipeline.isSecret(setting) && !value.isEmpty() && !value.contains("${"))) {
       trial.add(
@@ -118,8 +126,7 @@ final class SettingsStep {
           WARNING,
           setting,
           setting
-              + " can be read here and by Connect's REST API: write ${env:NAME} or"
-              + " ${file:PATH:KEY}");
+              + " is readable in this file and through Connect's REST API: use ${env:NAME} or ${file:PATH:KEY}");
     }
     try {
       String resolved =
@@ -133,9 +140,9 @@ final class SettingsStep {
             SETTINGS,
             setting,
             left.group(1).equals("env")
-                ? "%s is not in the worker's environment: export it and start the worker anew, or write ${file:PATH:KEY}"
+                ? "%s is not in the worker's environment: export it and restart the worker, or write ${file:PATH:KEY}"
                     .formatted(left.group(4))
-                : "the worker finds nothing for %s: a file of secrets has lines of KEY=VALUE"
+                : "the worker cannot resolve %s: a secrets file must contain lines of KEY=VALUE"
                     .formatted(left.group()));
       }
       return resolved;
@@ -143,7 +150,7 @@ final class SettingsStep {
       trial.fault(
           SETTINGS,
           setting,
-          Causes.sentence(failure) + ": name a file on the worker's machine, by its whole path");
+          Causes.sentence(failure) + ": specify the absolute path of a file on the worker's machine");
       return value;
     }
   }
@@ -163,7 +170,7 @@ final class SettingsStep {
             trial.fault(
                 SETTINGS,
                 setting,
-                "%s does nothing unless %s is set here too: add '%s = JsonConverter'"
+                "%s has no effect unless %s is set here too: add '%s = JsonConverter'"
                     .formatted(setting, converter, converter)));
   }
 
@@ -220,8 +227,7 @@ final class SettingsStep {
   private String noConnector() {
     String name = trial.setting(Pipeline.CONNECTOR);
     if (name.isEmpty()) {
-      return "connector.class is missing: 'bin/milena connect example NAME' prints a file to begin"
-          + " with";
+      return "connector.class is missing: 'bin/milena connect example NAME' prints an example file";
     }
     Optional<String> installed =
         nearest(
@@ -242,7 +248,7 @@ final class SettingsStep {
             .filter(each -> !name.endsWith(each))
             .map(each -> "Did you mean " + each + "? ")
             .orElse("")
-        + "'bin/milena connect install %s' fetches it; then start the worker anew"
+        + "Run 'bin/milena connect install %s' and restart the worker"
             .formatted(
                 meant
                     .flatMap(KnownConnector::ofClass)
@@ -265,9 +271,9 @@ final class SettingsStep {
       trial.fault(
           SETTINGS,
           setting,
-          "nothing reads %s: did you mean %s? (If it is right, name it in %s)"
+          "unknown setting %s: did you mean %s? (If it is correct, list it in %s)"
               .formatted(setting, meant.get(), UNCHECKED));
-      // So that the other steps find what else is wrong.
+      // Apply the likely correction, so that the other steps can find further errors.
       trial.settings.putIfAbsent(meant.get(), trial.setting(setting));
     } else if (setting.matches("(transforms|predicates)\\..+\\..+")
         && !Pipeline.items(written, words[0]).contains(words[1])) {
@@ -275,13 +281,13 @@ final class SettingsStep {
           SETTINGS,
           WARNING,
           setting,
-          "%s does nothing: add '%s' to %s".formatted(setting, words[1], words[0]));
+          "%s has no effect: add '%s' to %s".formatted(setting, words[1], words[0]));
     } else if (!HANDED_ON.matcher(setting).matches()) {
       trial.add(
           SETTINGS,
           WARNING,
           setting,
-          "%s is not among the declared settings and is probably ignored: check whether the connector's manual names a successor or, if it is right, name it in %s"
+          "%s is not among the declared settings and is probably ignored: check whether the connector's manual names a successor or, if it is correct, list it in %s"
               .formatted(setting, UNCHECKED));
     }
   }

@@ -19,11 +19,15 @@ import org.apache.kafka.connect.source.SourceTaskContext;
 import org.apache.kafka.connect.storage.OffsetStorageReader;
 import org.jspecify.annotations.Nullable;
 
-/** Runs a source's task from the beginning until it has given some records, and commits nothing. */
+/**
+ * Runs a source task from the beginning until it has returned a few records, without committing anything.
+ */
 final class SourceSamples
     implements SourceTaskContext, SourceConnectorContext, OffsetStorageReader {
 
-  /** By which a file says whether its source may be read on trial. */
+  /**
+ * The setting that specifies whether a dry run may read from the source.
+ */
   static final String ALLOWED = "milena.sample";
 
   private static final Duration FIRST_RECORD_WAIT = Duration.ofSeconds(20);
@@ -43,7 +47,9 @@ final class SourceSamples
     }
   }
 
-  /** Reading takes messages out of a queue, and MirrorMaker makes topics: we must know better. */
+  /**
+ * Returns whether reading is known to have no side effects. Other sources may remove messages from a queue, and MirrorMaker creates topics.
+ */
   static boolean isHarmless(Trial trial) {
     return trial.settings.containsKey(ALLOWED)
         ? Boolean.parseBoolean(trial.setting(ALLOWED))
@@ -55,7 +61,9 @@ final class SourceSamples
                 .matches("(FileStream|Mongo)SourceConnector");
   }
 
-  /** A snapshot without locks, history, slot or signals, beside a connector that may be running. */
+  /**
+ * Configures a snapshot that uses no locks, history, slot or signals, because the real connector may be running.
+ */
   private void leaveNoTraceOfDebezium() {
     String unique = "dry_run_" + Long.toHexString(ThreadLocalRandom.current().nextLong());
     settings.keySet().removeIf(setting -> setting.matches("(heartbeat|signal|notification)\\..*"));

@@ -29,7 +29,9 @@ import org.apache.kafka.common.resource.ResourcePatternFilter;
 import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.utils.internals.SecurityUtils;
 
-/** Step 3: whether topics are there or can be made, and the worker has the rights that it needs. */
+/**
+ * Step 3: checks that the topics exist or can be created, and that the worker has the permissions that it needs.
+ */
 final class TopicsStep {
 
   private static final String SOURCE_REPLICAS = "topic.creation.default.replication.factor";
@@ -61,13 +63,13 @@ final class TopicsStep {
         trial.fault(
             TOPICS,
             setting,
-            "%s replicas take as many nodes, and the cluster has %d: leave %s out"
+            "replication factor %s exceeds the number of nodes (%d): remove %s"
                 .formatted(trial.setting(setting), nodes, setting));
       }
     }
     if (trial.settings.keySet().stream()
         .anyMatch(setting -> setting.matches("\\w+\\.override\\.(bootstrap|sasl|ssl)\\..*"))) {
-      trial.add(TOPICS, Severity.SKIPPED, "", "this pipeline has a login or a cluster of its own");
+      trial.add(TOPICS, Severity.SKIPPED, "", "this pipeline uses its own credentials or cluster");
       return;
     }
     Set<String> topics = admin.listTopics().names().get();
@@ -92,7 +94,7 @@ final class TopicsStep {
           TOPICS,
           Severity.WARNING,
           "topics.regex",
-          "no topic that the worker may see matches " + pattern + " yet");
+          "no topic visible to the worker matches " + pattern + " yet");
     }
   }
 
@@ -164,7 +166,7 @@ final class TopicsStep {
         TOPICS,
         Severity.FAULT,
         need.setting(),
-        "the worker lacks rights on %s %s (%s): 'bin/milena connect grant %s' gives what the file tells of, 'bin/milena acls add' any other"
+        "the worker lacks permissions on %s %s (%s): 'bin/milena connect grant %s' grants those that the file implies; use 'bin/milena acls add' for any others"
             .formatted(
                 SecurityUtils.resourceTypeName(need.resource().resourceType()),
                     need.resource().name(),
@@ -174,7 +176,9 @@ final class TopicsStep {
                     trial.pipeline.file().fileName()));
   }
 
-  /** In PREFIX.MIDDLE.TABLE the middle is MySQL's database, but PostgreSQL's schema. */
+  /**
+ * Finds a topic for the same table. In PREFIX.MIDDLE.TABLE, the middle part is the database for MySQL but the schema for PostgreSQL.
+ */
   private static Optional<String> ofSameTable(String topic, Set<String> topics) {
     String table = "." + topic.substring(topic.lastIndexOf('.') + 1);
     return topics.stream().filter(each -> each.endsWith(table)).findFirst();
@@ -196,7 +200,7 @@ final class TopicsStep {
           TOPICS,
           Severity.NOTE,
           need.setting(),
-          "topic %s is not there yet: it is left to a source among these files".formatted(topic));
+          "topic %s does not exist yet: a source among these files is expected to create it".formatted(topic));
     } else {
       trial.add(
           TOPICS,
@@ -208,7 +212,7 @@ final class TopicsStep {
                   meant
                       .map(each -> "did you mean " + each + "?")
                       .orElse(
-                          "apply its source first, or 'bin/milena topics create " + topic + "'")));
+                          "apply its source first, or run 'bin/milena topics create " + topic + "'")));
     }
   }
 }

@@ -27,7 +27,9 @@ import org.apache.kafka.connect.sink.SinkConnector;
 import org.apache.kafka.connect.util.LoggingContext;
 import org.jspecify.annotations.Nullable;
 
-/** One pipeline on its way through the steps, and what they have found. */
+/**
+ * The state of one pipeline's dry run, including the findings so far.
+ */
 final class Trial {
 
   private static final Duration PATIENCE = Duration.ofSeconds(45);
@@ -36,7 +38,9 @@ final class Trial {
   final Workplace worker;
   final Pipeline pipeline;
 
-  /** All of the connector's; after the first step with the values of {@code ${...}}. */
+  /**
+ * The complete connector configuration. The first step resolves its {@code ${...}} placeholders.
+ */
   final Map<String, String> settings;
 
   /** The settings of the connector that runs under this name; empty if there is none. */
@@ -76,12 +80,16 @@ final class Trial {
     return !isSink() && connector().getClass().getName().startsWith("io.debezium.");
   }
 
-  /** Empty if it is not set. */
+  /**
+ * Returns the value of a setting, or an empty string if it is not set.
+ */
   String setting(String name) {
     return settings.getOrDefault(name, "");
   }
 
-  /** A new transform, predicate or converter, as the connector would get it. */
+  /**
+ * Instantiates a transform, predicate or converter as Connect would for this connector.
+ */
   Object plugin(String className) throws ClassNotFoundException {
     return worker.plugins().newPlugin(className, null, loader());
   }
@@ -92,11 +100,13 @@ final class Trial {
         : connector.getClass().getClassLoader();
   }
 
-  /** Runs code of the connector, which may never return, on a thread with its class loader. */
+  /**
+ * Runs connector code on a separate thread with the connector's class loader. A timeout applies, because the code may never return.
+ */
   <T> T inConnector(Callable<T> work) throws ExecutionException, InterruptedException {
     FutureTask<T> task =
         new FutureTask<>(() -> {
-          // Not the pipeline's: a connector that is stopped in the middle of its work logs errors.
+          // Do not use the pipeline's log: a connector that is stopped midway logs errors.
           try (LoggingContext _ = LoggingContext.forConnector(LOG_NAME)) {
             return work.call();
           }
@@ -108,14 +118,16 @@ final class Trial {
       return task.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
     } catch (java.util.concurrent.TimeoutException _) {
       throw new ConnectException(
-          "the connector has not answered in %d s: can the worker reach the other system?"
+          "the connector did not respond within %d s: check that the worker can reach the external system"
               .formatted(PATIENCE.toSeconds()));
     } finally {
       task.cancel(true);
     }
   }
 
-  /** Only the first of a setting is told: others follow from it. */
+  /**
+ * Reports an error. Only the first error of each setting is reported, because later ones follow from it.
+ */
   void fault(Step step, String setting, String text) {
     if (setting.isEmpty() || faulty.add(setting)) {
       add(step, Severity.FAULT, setting, text);

@@ -19,15 +19,16 @@ import org.apache.kafka.connect.runtime.rest.entities.ConfigValueInfo;
 import org.apache.kafka.connect.util.FutureCallback;
 
 /**
- * Step 2: Connect's validation. Connectors log in only once all values are right, so it is asked a
- * second time without those that are wrong.
+ * Step 2: runs Connect's validation. Connectors test their connection only if all values are valid, so validation is repeated without the invalid values.
  */
 final class ValuesStep {
 
   private static final Pattern PLUGIN_SETTING =
       Pattern.compile("(transforms|predicates|\\w+\\.converter)(\\..*)?");
 
-  /** Debezium's JDBC sink declares none, so its own validation lets a misspelt one pass. */
+  /**
+ * The valid values of JDBC sink settings. Debezium's JDBC sink does not declare them, so its own validation accepts misspelled values.
+ */
   private static final Map<String, List<String>> JDBC_CHOICES =
       Map.of(
           "insert.mode", List.of("insert", "upsert", "update"),
@@ -45,7 +46,7 @@ final class ValuesStep {
       JDBC_CHOICES.forEach(this::checkChoice);
     }
     Map<String, String> settings = new HashMap<>(trial.settings);
-    // A class that is not there would be all that Connect tells.
+    // If a class is missing, Connect reports nothing else.
     if (trial.isFaulty(setting -> setting.matches("transforms|predicates|.*\\.(type|converter)"))) {
       settings.keySet().removeIf(PLUGIN_SETTING.asMatchPredicate());
     }
@@ -101,7 +102,9 @@ final class ValuesStep {
     return (message.contains(setting) ? "" : setting + ": ") + Causes.sentence(message);
   }
 
-  /** The first complaint of each setting. */
+  /**
+ * Returns the first validation error of each setting.
+ */
   private Map<String, String> validate(Map<String, String> settings)
       throws ExecutionException, InterruptedException {
     FutureCallback<ConfigInfos> answer = new FutureCallback<>();

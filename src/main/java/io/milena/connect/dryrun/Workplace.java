@@ -23,11 +23,10 @@ import org.apache.kafka.connect.util.FutureCallback;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a dry run needs of its worker.
- *
- * @param settings the worker's
- * @param client those by which its clients reach the cluster
- * @param login the names of those among them by which they log in
+ * The parts of a worker that a dry run needs.
+ * @param settings the worker's configuration
+ * @param client the settings with which its clients connect to the cluster
+ * @param login the names of the client settings that are used for authentication
  */
 public record Workplace(
     Herder herder,
@@ -37,7 +36,9 @@ public record Workplace(
     Map<String, Object> client,
     Set<String> login) {
 
-  /** The worker's: HOST:PORT of its REST API. */
+  /**
+ * Returns the worker ID, which is the HOST:PORT of its REST API.
+ */
   public String id() {
     return herder.connectMetrics().workerId();
   }
@@ -73,7 +74,9 @@ public record Workplace(
     return herder.plugins();
   }
 
-  /** A consumer of committed bytes, of no group. */
+  /**
+ * Creates a read_committed consumer of raw bytes that belongs to no group.
+ */
   KafkaConsumer<byte[], byte[]> consumer() {
     Map<String, Object> all = new HashMap<>(client);
     all.put(ConsumerConfig.ALLOW_AUTO_CREATE_TOPICS_CONFIG, false);
@@ -81,7 +84,9 @@ public record Workplace(
     return new KafkaConsumer<>(all, new ByteArrayDeserializer(), new ByteArrayDeserializer());
   }
 
-  /** The providers of {@code ${name:...}}, which the caller closes. */
+  /**
+ * Creates the config providers for {@code ${name:...}}. The caller must close them.
+ */
   Map<String, ConfigProvider> providers() {
     Map<String, ConfigProvider> providers = new HashMap<>();
     for (String name : settings.getList(WorkerConfig.CONFIG_PROVIDERS_CONFIG)) {

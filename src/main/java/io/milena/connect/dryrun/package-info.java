@@ -1,6 +1,5 @@
 /**
- * The five steps of a dry run, a class for each. They run in a worker, where the plugins, the
- * secrets and the rights are that the pipeline will have, and they write nowhere.
+ * The five steps of a dry run, with one class for each. They run in a worker, which has the plugins, secrets and permissions that the pipeline will use. They do not write anything.
  */
 @NullMarked
 package io.milena.connect.dryrun;

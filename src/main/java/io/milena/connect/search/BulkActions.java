@@ -18,7 +18,9 @@ import org.jspecify.annotations.Nullable;
 /** Converts records to the actions of a {@code _bulk} request. */
 final class BulkActions {
 
-  /** For a longer one the engine refuses the whole request. */
+  /**
+ * The maximum size of a document ID. A longer ID makes the engine reject the whole request.
+ */
   private static final int ID_BYTES_MAX = 512;
 
   private final PlainJson json = new PlainJson();
@@ -74,7 +76,7 @@ final class BulkActions {
     String document = json.of(record.valueSchema(), record.value());
     if (!document.startsWith("{")) {
       throw new DataException(
-          "the value has no fields, as a document must: read JSON with JsonConverter, or wrap it"
+          "the value has no fields, so it cannot be a document: read JSON with JsonConverter, or wrap it"
               + " with the transform HoistField");
     }
     return document;
@@ -91,7 +93,7 @@ final class BulkActions {
     String id = text(record.keySchema(), record.key());
     if (id.isEmpty() || Utils.utf8Length(id) > ID_BYTES_MAX) {
       throw new DataException(
-          "the key is no id of a document, which has 1 to %d bytes: choose another, or set key.ignore = true"
+          "the key is not a valid document ID, which must have 1 to %d bytes: choose another key, or set key.ignore = true"
               .formatted(ID_BYTES_MAX));
     }
     // Decoding has replaced the invalid bytes, so different keys would overwrite one document.
@@ -104,7 +106,9 @@ final class BulkActions {
     return id;
   }
 
-  /** A key of one field is that field; one of several is their JSON. */
+  /**
+ * Converts a key to a document ID. A key with one field yields that field's value, and a key with several fields yields their JSON.
+ */
   private String text(@Nullable Schema schema, @Nullable Object key) {
     return switch (key) {
       case String text -> text;

@@ -36,8 +36,7 @@ import org.apache.kafka.connect.errors.ConnectException;
 import org.apache.kafka.connect.errors.RetriableException;
 
 /**
- * Elasticsearch or OpenSearch, by HTTP. What may pass is thrown as {@link RetriableException}, all
- * else as {@link ConnectException}.
+ * An HTTP client for Elasticsearch and OpenSearch. Transient failures are thrown as {@link RetriableException}, and all others as {@link ConnectException}.
  */
 final class SearchEngine implements AutoCloseable {
 
@@ -52,7 +51,9 @@ final class SearchEngine implements AutoCloseable {
   private static final Duration BULK_TIMEOUT = Duration.ofSeconds(90);
   private static final int ANSWER_BYTES_MAX = 16 << 20;
 
-  /** Said with 400 of each document, whatever it is. */
+  /**
+ * Errors that the engine reports with status 400 for every document, regardless of its content.
+ */
   private static final Pattern OF_THE_ENGINE =
       Pattern.compile(
           "^(Validation Failed: .*this action would add|no write index is defined|pipeline with id"
@@ -89,10 +90,13 @@ final class SearchEngine implements AutoCloseable {
     client = (authority.isEmpty() ? builder : builder.sslContext(trusting(authority))).build();
   }
 
-  /** Finds out whether it is there and knows the user, who need not have the right to ask that. */
+  /**
+ * Checks that the engine is reachable and accepts the credentials. The user does not need permission for the request that is used.
+ */
   void logIn() {
     HttpResponse<String> answer = send(request("/").timeout(CONNECT_TIMEOUT));
-    // Elasticsearch names itself so to who has logged in, also where it serves nothing at its root.
+    // Elasticsearch sends this header to authenticated clients, even if it serves nothing at its
+    // root.
     boolean isKnown =
         answer.statusCode() != 401 && answer.headers().firstValue("X-Elastic-Product").isPresent();
     if (!isKnown && answer.statusCode() != 403 && !read(answer).path("version").has("number")) {
@@ -135,7 +139,7 @@ final class SearchEngine implements AutoCloseable {
     if (status != 400 || type.contains("index_") || OF_THE_ENGINE.matcher(reason).find()) {
       // The index is busy, closed or read-only, so every document would become a dead letter.
       throw new RetriableException(
-          "%s takes no documents now (%d %s): %s".formatted(url, status, type, reason));
+          "%s is not accepting documents (%d %s): %s".formatted(url, status, type, reason));
     }
     return new Outcome.Rejected(reason);
   }
@@ -178,7 +182,7 @@ final class SearchEngine implements AutoCloseable {
     } catch (IOException failure) {
       throw new RetriableException(
           "unable to connect to %s: %s"
-              .formatted(url, Objects.toString(failure.getMessage(), "nobody answers there")));
+              .formatted(url, Objects.toString(failure.getMessage(), "no response")));
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
       throw new ConnectException(interrupted);
@@ -192,7 +196,7 @@ final class SearchEngine implements AutoCloseable {
     }
     if (status != 200) {
       String said =
-          "%s answers %d: %s".formatted(url, status, Causes.shortened(answer.body(), 300));
+          "%s responded with status %d: %s".formatted(url, status, Causes.shortened(answer.body(), 300));
       throw status == 400 || status == 413
           ? new ConnectException(said)
           : new RetriableException(said);
@@ -206,7 +210,7 @@ final class SearchEngine implements AutoCloseable {
 
   private RetriableException stranger() {
     return new RetriableException(
-        "unable to connect to %s: what answers there is neither Elasticsearch nor OpenSearch"
+        "unable to connect to %s: the server is neither Elasticsearch nor OpenSearch"
             .formatted(url));
   }
 
@@ -225,7 +229,7 @@ final class SearchEngine implements AutoCloseable {
       return context;
     } catch (IOException | GeneralSecurityException failure) {
       throw new ConnectException(
-          "%s: %s is no readable PEM file of certificates"
+          "%s: %s is not a readable PEM certificate file"
               .formatted(SearchSettings.AUTHORITY, file),
           failure);
     }

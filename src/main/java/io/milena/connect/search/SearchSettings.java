@@ -29,38 +29,38 @@ final class SearchSettings extends AbstractConfig {
             URL,
             ConfigDef.Type.STRING,
             ConfigDef.NO_DEFAULT_VALUE,
-            matching("https?://[^\\s,@?#]+", "write one address, such as http://127.0.0.1:9200"),
+            matching("https?://[^\\s,@?#]+", "specify a single URL, such as http://127.0.0.1:9200"),
             Importance.HIGH,
-            "Where the search engine is.")
-        .define(USER, ConfigDef.Type.STRING, "", Importance.MEDIUM, "Who logs in.")
-        .define(PASSWORD, ConfigDef.Type.PASSWORD, "", Importance.MEDIUM, "That user's password.")
+            "The URL of the search engine.")
+        .define(USER, ConfigDef.Type.STRING, "", Importance.MEDIUM, "The user name for basic authentication.")
+        .define(PASSWORD, ConfigDef.Type.PASSWORD, "", Importance.MEDIUM, "The password for basic authentication.")
         .define(
             API_KEY,
             ConfigDef.Type.PASSWORD,
             "",
             Importance.MEDIUM,
-            "An encoded API key of Elasticsearch, in place of a user.")
+            "An encoded Elasticsearch API key, used instead of a user name and password.")
         .define(
             AUTHORITY,
             ConfigDef.Type.STRING,
             "",
             Importance.MEDIUM,
-            "A PEM file of the certificates to trust, in place of the JDK's.")
+            "A PEM file with the CA certificates to trust instead of the JDK's trust store.")
         .define(
             INDEX,
             ConfigDef.Type.STRING,
             "{topic}",
             matching(
                 "(?![_+-])[^A-Z\\s\\\\/*?\"<>|,#:]+",
-                "take small letters, digits, '.', '_' and '-'"),
+                "use lowercase letters, digits, '.', '_' and '-'"),
             Importance.HIGH,
-            "The index; {topic} stands for the topic in small letters.")
+            "The index name. {topic} is replaced with the topic name in lowercase.")
         .define(
             KEY_IGNORE,
             ConfigDef.Type.BOOLEAN,
             false,
             Importance.MEDIUM,
-            "Whether each record is a document of its own, whatever its key.")
+            "Whether to write each record as a separate document, regardless of its key.")
         .define(
             WRITE_METHOD,
             ConfigDef.Type.STRING,

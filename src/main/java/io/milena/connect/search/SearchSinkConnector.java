@@ -12,7 +12,9 @@ import org.apache.kafka.connect.connector.Task;
 import org.apache.kafka.connect.errors.ConnectException;
 import org.apache.kafka.connect.sink.SinkConnector;
 
-/** Keeps an index equal to topics: a document for each key, deleted by a tombstone. */
+/**
+ * Keeps a search index in sync with topics. Each key has one document, which a tombstone deletes.
+ */
 public final class SearchSinkConnector extends SinkConnector {
 
   static final String VERSION = "1";
@@ -24,7 +26,9 @@ public final class SearchSinkConnector extends SinkConnector {
     return SearchSettings.definition();
   }
 
-  /** Also logs in, if the settings for that are right. */
+  /**
+ * Validates the settings, and tests the connection if its settings are valid.
+ */
   @Override
   public org.apache.kafka.common.config.Config validate(Map<String, String> given) {
     Map<String, ConfigValue> values = config().validateAll(given);

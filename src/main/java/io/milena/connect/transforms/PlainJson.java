@@ -7,7 +7,9 @@ import org.apache.kafka.connect.data.Schema;
 import org.apache.kafka.connect.json.JsonConverter;
 import org.jspecify.annotations.Nullable;
 
-/** Connect's data as the JSON that people expect: no schema, decimals as numbers, null as null. */
+/**
+ * Converts Connect data to plain JSON: without a schema, with decimals as numbers, and with nulls preserved.
+ */
 public final class PlainJson {
 
   private final JsonConverter converter = new JsonConverter();
@@ -25,10 +27,9 @@ public final class PlainJson {
   }
 
   /**
-   * In one line.
-   *
-   * @throws DataException if the data is not what the schema says
-   */
+ * Returns the data as one line of JSON.
+ * @throws DataException if the data does not match the schema
+ */
   public String of(@Nullable Schema schema, @Nullable Object data) {
     return data == null ? "null" : new String(converter.fromConnectData("", schema, data), UTF_8);
   }

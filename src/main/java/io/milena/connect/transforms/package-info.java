@@ -1,4 +1,6 @@
-/** Transforms that every worker has beside Apache Kafka's. */
+/**
+ * The transforms that every worker provides in addition to Apache Kafka's.
+ */
 @NullMarked
 package io.milena.connect.transforms;
 
