@@ -5,9 +5,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.apache.kafka.common.utils.Utils;
 
-/**
- * Summarizes a stack trace in one sentence, followed by the remedy if one is known.
- */
+/** Summarizes a stack trace in one sentence, followed by the remedy if one is known. */
 public final class Causes {
 
   private static final int LENGTH_MAX = 400;
@@ -34,13 +32,16 @@ public final class Causes {
                   + " value.converter.schemas.enable = false (for keys: key.converter)"),
           new Remedy(
               "cannot have null schema",
-              "This sink needs records with keys and schemas: configure the source to write them, and keep schemas.enable = true on both sides"),
+              "This sink needs records with keys and schemas: configure the source to write them,"
+                  + " and keep schemas.enable = true on both sides"),
           new Remedy(
               "no longer available on the server|Could not find first log file",
-              "The database has purged the log that the connector needs next: run 'bin/milena connect reset' to copy everything again"),
+              "The database has purged the log that the connector needs next: run 'bin/milena"
+                  + " connect reset' to copy everything again"),
           new Remedy(
               "history topic.* missing",
-              "Set snapshot.mode = recovery if no table schema has changed since, or run 'bin/milena connect reset' to copy everything again"),
+              "Set snapshot.mode = recovery if no table schema has changed since, or run"
+                  + " 'bin/milena connect reset' to copy everything again"),
           new Remedy(
               INCOMPATIBLE,
               "Once the subject's readers can"
@@ -56,25 +57,25 @@ public final class Causes {
           new Remedy("check the logs", "'bin/milena connect logs NAME' prints them"),
           new Remedy(
               "InvalidTopicException",
-              "A topic name may contain only letters, digits, '.', '_' and '-', and must not be quoted"),
+              "A topic name may contain only letters, digits, '.', '_' and '-', and must not be"
+                  + " quoted"),
           new Remedy(
               "wal_level", "In PostgreSQL: ALTER SYSTEM SET wal_level = logical, and restart it"),
           new Remedy(
               "(Topic|Group|TransactionalId|Cluster)AuthorizationException",
-              "Run 'bin/milena connect grant FILE' to give the worker the permissions that a pipeline needs"));
+              "Run 'bin/milena connect grant FILE' to give the worker the permissions that a"
+                  + " pipeline needs"));
 
   private Causes() {}
 
-  /**
- * Returns the summary of an exception.
- */
+  /** Returns the summary of an exception. */
   public static String sentence(Throwable failure) {
     return sentence(Utils.stackTrace(failure));
   }
 
   /**
- * Returns the innermost cause that has a message, given a printed stack trace or a plain message.
- */
+   * Returns the innermost cause that has a message, given a printed stack trace or a plain message.
+   */
   public static String sentence(String trace) {
     List<String> causes = causes(trace);
     String innermost =
@@ -89,7 +90,10 @@ public final class Causes {
         .matches(
             "[\\w.]+\\.(UnknownHost|NoSuchFile|AccessDenied|ClassNotFound|NoClassDefFound)\\w+:"
                 + " .*")) {
-      innermost = causes.getLast().replaceFirst("^(\\w+\\.)+", ""); // Keep the class name: the message is only a name.
+      innermost =
+          causes
+              .getLast()
+              .replaceFirst("^(\\w+\\.)+", ""); // Keep the class name: the message is only a name.
     }
     String said = shortened(UrlPasswords.hidden(innermost.replaceFirst("[.:]$", "")), LENGTH_MAX);
     String all = String.join("\n", causes);
@@ -101,8 +105,9 @@ public final class Causes {
   }
 
   /**
- * Returns whether a trace reports a transient failure, such as a connection error or a timeout. Such a failure is not caused by a particular record.
- */
+   * Returns whether a trace reports a transient failure, such as a connection error or a timeout.
+   * Such a failure is not caused by a particular record.
+   */
   public static boolean isPassing(String trace) {
     // The message of a DataException may quote the record.
     return causes(trace).stream()
@@ -123,8 +128,8 @@ public final class Causes {
   }
 
   /**
- * Truncates a text to the given number of characters and appends an ellipsis if it was longer.
- */
+   * Truncates a text to the given number of characters and appends an ellipsis if it was longer.
+   */
   public static String shortened(String text, int lengthMax) {
     return text.length() <= lengthMax ? text : text.substring(0, lengthMax) + " ...";
   }

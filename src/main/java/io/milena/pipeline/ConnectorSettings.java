@@ -15,23 +15,21 @@ import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 
 /**
- * Builds the connector configuration of a pipeline: the settings in its file, applied over defaults.
+ * Builds the connector configuration of a pipeline: the settings in its file, applied over
+ * defaults.
  */
 public final class ConnectorSettings {
 
   /**
- * The setting that records the directory of a connector's file. If the file is deleted from that directory, the connector is removed.
- */
+   * The setting that records the directory of a connector's file. If the file is deleted from that
+   * directory, the connector is removed.
+   */
   public static final String DIRECTORY = "milena.directory";
 
-  /**
- * The setting that names a sink's dead-letter topic.
- */
+  /** The setting that names a sink's dead-letter topic. */
   public static final String DEAD_LETTERS = "errors.deadletterqueue.topic.name";
 
-  /**
- * The setting that names Debezium's schema history topic.
- */
+  /** The setting that names Debezium's schema history topic. */
   public static final String HISTORY_TOPIC = "schema.history.internal.kafka.topic";
 
   /**
@@ -44,16 +42,14 @@ public final class ConnectorSettings {
   public static final String POSTGRES_PREFIX = "milena_";
 
   /**
- * The setting that names the topic through which the tasks of an Iceberg sink coordinate commits.
- */
+   * The setting that names the topic through which the tasks of an Iceberg sink coordinate commits.
+   */
   static final String ICEBERG_CONTROL_TOPIC = "iceberg.control.topic";
 
   static final String ICEBERG_CONTROL_GROUPS = "iceberg.control.group-id-prefix";
   static final String ICEBERG_TRANSACTIONAL_IDS = "iceberg.coordinator.transactional.prefix";
 
-  /**
- * A placeholder for the bootstrap servers of the worker's own cluster.
- */
+  /** A placeholder for the bootstrap servers of the worker's own cluster. */
   private static final String OWN_CLUSTER = "${worker:bootstrap.servers}";
 
   private static final String GROUP = "consumer.override.group.id";
@@ -63,7 +59,10 @@ public final class ConnectorSettings {
       Pattern.compile(
           "(?:io\\.debezium\\..*\\.)?(MySql|MariaDb|Postgres|SqlServer|Oracle|MongoDb)(?:Connector)?");
 
-  /** The transforms that replace NULL with a column's default unless told not to (KIP-1040). */
+  /**
+   * The transforms that replace NULL with a column's default unless configured otherwise
+   * (KIP-1040).
+   */
   private static final Pattern REPLACING_NULL =
       Pattern.compile(
           "(org\\.apache\\.kafka\\.connect\\.transforms\\.|io\\.debezium\\.transforms\\.)?"
@@ -76,9 +75,10 @@ public final class ConnectorSettings {
   private ConnectorSettings() {}
 
   /**
- * Returns the complete configuration of a pipeline's connector.
- * @param login the names of the settings with which the worker authenticates to the cluster
- */
+   * Returns the complete configuration of a pipeline's connector.
+   *
+   * @param login the names of the settings with which the worker authenticates to the cluster
+   */
   public static Map<String, String> of(Pipeline pipeline, WorkerGroup group, Set<String> login) {
     Map<String, String> own = pipeline.settings();
     Map<String, String> all = new TreeMap<>();
@@ -172,16 +172,15 @@ public final class ConnectorSettings {
     }
   }
 
-  /**
- * Returns the consumer group of a sink with the given settings.
- */
+  /** Returns the consumer group of a sink with the given settings. */
   static String consumerGroup(Map<String, String> settings) {
     return settings.getOrDefault(GROUP, "connect-" + settings.get("name"));
   }
 
   /**
- * Adds defaults for the Iceberg sink, which creates its own clients. Their resources are named after the pipeline, so that ACLs can be limited to it.
- */
+   * Adds defaults for the Iceberg sink, which creates its own clients. Their resources are named
+   * after the pipeline, so that ACLs can be limited to it.
+   */
   private static void addForIceberg(Map<String, String> all, String name) {
     all.putIfAbsent("iceberg.connect.group-id", consumerGroup(all));
     all.putIfAbsent(ICEBERG_CONTROL_TOPIC, name + "-control");
@@ -247,8 +246,10 @@ public final class ConnectorSettings {
   }
 
   /**
- * Returns a unique replication slot name. PostgreSQL allows up to 63 lowercase letters, digits and underscores. Two pipelines that shared a slot would each miss the changes that the other has read.
- */
+   * Returns a unique replication slot name. PostgreSQL allows up to 63 lowercase letters, digits
+   * and underscores. Two pipelines that shared a slot would each miss the changes that the other
+   * has read.
+   */
   private static String slot(String name) {
     String slot = POSTGRES_PREFIX + name;
     return slot.matches("[a-z0-9_]{1,63}")
@@ -258,15 +259,13 @@ public final class ConnectorSettings {
   }
 
   /**
- * Returns whether a connector's configuration came from a file and was not changed through REST.
- */
+   * Returns whether a connector's configuration came from a file and was not changed through REST.
+   */
   public static boolean isAsApplied(Map<String, String> running) {
     return checksum(running).equals(running.get(CHECKSUM));
   }
 
-  /**
- * Returns one line for each setting that would change, with secrets hidden.
- */
+  /** Returns one line for each setting that would change, with secrets hidden. */
   public static List<String> differences(Map<String, String> running, Map<String, String> wanted) {
     return Stream.concat(running.keySet().stream(), wanted.keySet().stream())
         .distinct()

@@ -13,7 +13,9 @@ import java.util.stream.Stream;
 
 /**
  * A connector that can be referred to by a short name.
- * @param coordinates space-separated Maven coordinates, each GROUP:ARTIFACT:VERSION, followed by :TYPE:CLASSIFIER for an archive of jars; empty for a connector that is built into the worker
+ *
+ * @param coordinates space-separated Maven coordinates, each GROUP:ARTIFACT:VERSION, followed by
+ *     :TYPE:CLASSIFIER for an archive of jars; empty for a connector that is built into the worker
  * @param classes the simple names of its connector classes
  */
 public record KnownConnector(
@@ -21,9 +23,7 @@ public record KnownConnector(
 
   private static final String APACHE = "Apache-2.0";
 
-  /**
- * All known connectors, in display order.
- */
+  /** All known connectors, in display order. */
   public static final List<KnownConnector> ALL =
       List.of(
           new KnownConnector(
@@ -101,8 +101,9 @@ public record KnownConnector(
   }
 
   /**
- * Returns the Iceberg artifacts. The connector also needs separate libraries for file formats and storage.
- */
+   * Returns the Iceberg artifacts. The connector also needs separate libraries for file formats and
+   * storage.
+   */
   private static String iceberg() {
     return Stream.concat(
             Stream.of(
@@ -117,16 +118,12 @@ public record KnownConnector(
         .collect(Collectors.joining(" "));
   }
 
-  /**
- * Returns the connector with the given short name.
- */
+  /** Returns the connector with the given short name. */
   public static Optional<KnownConnector> named(String name) {
     return ALL.stream().filter(each -> each.name.equals(name)).findFirst();
   }
 
-  /**
- * Returns the connector that provides a class, given in any form that Connect accepts.
- */
+  /** Returns the connector that provides a class, given in any form that Connect accepts. */
   public static Optional<KnownConnector> ofClass(String className) {
     String simple = simpleName(className);
     return ALL.stream()
@@ -135,16 +132,15 @@ public record KnownConnector(
         .findFirst();
   }
 
-  /**
- * Returns a class name without its package.
- */
+  /** Returns a class name without its package. */
   public static String simpleName(String className) {
     return className.substring(className.lastIndexOf('.') + 1);
   }
 
   /**
- * Returns the coordinates for another release of the connector. Libraries with the same group ID get that release's version too.
- */
+   * Returns the coordinates for another release of the connector. Libraries with the same group ID
+   * get that release's version too.
+   */
   public String coordinatesWith(String release) {
     List<String> parts = List.of(release.split(":"));
     Stream<String> libraries =
@@ -157,9 +153,7 @@ public record KnownConnector(
     return Stream.concat(Stream.of(release), libraries).collect(Collectors.joining(" "));
   }
 
-  /**
- * Returns an example pipeline in properties format.
- */
+  /** Returns an example pipeline in properties format. */
   public String example() {
     try (InputStream text = KnownConnector.class.getResourceAsStream(name + ".properties")) {
       return new String(requireNonNull(text, name).readAllBytes(), UTF_8);

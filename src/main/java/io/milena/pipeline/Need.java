@@ -23,20 +23,22 @@ import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * Permissions that a worker needs on a resource. {@code connect grant} creates them and the dry run checks them.
+ * Permissions that a worker needs on a resource. {@code connect grant} creates them and the dry run
+ * checks them.
+ *
  * @param setting the pipeline setting that requires them, or empty if there is none
  */
 public record Need(String setting, ResourcePattern resource, List<AclOperation> operations) {
 
   /**
- * Extracts the literal prefix of a regular expression that has no alternatives. An unescaped dot within a name is treated as a literal dot, because granting too little is safer than granting too much.
- */
+   * Extracts the literal prefix of a regular expression that has no alternatives. An unescaped dot
+   * within a name is treated as a literal dot, because granting too little is safer than granting
+   * too much.
+   */
   private static final Pattern PREFIX =
       Pattern.compile("\\^?((?:(?:[\\w-]|\\.(?=\\w)|\\\\\\.|\\[\\.])(?![?*{]))+)[^|]*");
 
-  /**
- * Returns the permissions that the workers of a group need regardless of their pipelines.
- */
+  /** Returns the permissions that the workers of a group need regardless of their pipelines. */
   public static List<Need> of(WorkerGroup group) {
     List<Need> needs = new ArrayList<>();
     Stream.concat(
@@ -50,9 +52,11 @@ public record Need(String setting, ResourcePattern resource, List<AclOperation> 
   }
 
   /**
- * Returns the permissions that a pipeline needs according to its settings. Topics that a transform chooses are not covered.
- * @param settings the configuration built by {@link ConnectorSettings}
- */
+   * Returns the permissions that a pipeline needs according to its settings. Topics that a
+   * transform chooses are not covered.
+   *
+   * @param settings the configuration built by {@link ConnectorSettings}
+   */
   public static List<Need> of(WorkerGroup group, Map<String, String> settings, boolean isSink) {
     return isSink ? ofSink(settings) : ofSource(group, settings);
   }
@@ -119,8 +123,9 @@ public record Need(String setting, ResourcePattern resource, List<AclOperation> 
   }
 
   /**
- * Returns the permissions for MirrorMaker (KIP-382), which keeps the partitions and configuration of mirrored topics in sync with their sources.
- */
+   * Returns the permissions for MirrorMaker (KIP-382), which keeps the partitions and configuration
+   * of mirrored topics in sync with their sources.
+   */
   private static List<Need> ofMirror(String alias, Map<String, String> settings) {
     List<Need> needs = new ArrayList<>();
     String dot = settings.getOrDefault("replication.policy.separator", ".");
@@ -149,9 +154,7 @@ public record Need(String setting, ResourcePattern resource, List<AclOperation> 
     return needs;
   }
 
-  /**
- * Returns permissions on the resource with exactly this name.
- */
+  /** Returns permissions on the resource with exactly this name. */
   public static Need named(
       String setting, ResourceType type, String name, AclOperation... operations) {
     return new Need(

@@ -21,7 +21,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The parsed settings of a {@link PipelineFile}, with their line numbers. The supported formats are properties and JSON, which all connector manuals use. HOCON is not supported, because {@code transforms.a.type} would silently replace {@code transforms}.
+ * The parsed settings of a {@link PipelineFile}, with their line numbers. The supported formats are
+ * properties and JSON, which all connector manuals use. HOCON is not supported, because {@code
+ * transforms.a.type} would silently replace {@code transforms}.
  */
 public final class Pipeline {
 
@@ -39,9 +41,7 @@ public final class Pipeline {
   private final List<Finding> findings = new ArrayList<>();
   private final Set<String> explained = new HashSet<>();
 
-  /**
- * Parses as much of a file as possible. Errors are reported by {@link #faults}.
- */
+  /** Parses as much of a file as possible. Errors are reported by {@link #faults}. */
   public Pipeline(PipelineFile file) {
     this.file = file;
     if (file.fileName().endsWith(".json")) {
@@ -51,7 +51,8 @@ public final class Pipeline {
     } else {
       fault(
           0,
-          "a pipeline file must be named NAME.properties (lines of 'setting = value') or NAME.json: rename the file");
+          "a pipeline file must be named NAME.properties (lines of 'setting = value') or NAME.json:"
+              + " rename the file");
     }
     if (!NAME.matcher(name()).matches()) {
       fault(
@@ -115,39 +116,29 @@ public final class Pipeline {
     return file.name();
   }
 
-  /**
- * Returns the settings in the order of the file.
- */
+  /** Returns the settings in the order of the file. */
   public Map<String, String> settings() {
     return Collections.unmodifiableMap(settings);
   }
 
-  /**
- * Returns the 1-based line of a setting, or 0 if it is not set.
- */
+  /** Returns the 1-based line of a setting, or 0 if it is not set. */
   public int line(String setting) {
     return lines.getOrDefault(setting, 0);
   }
 
-  /**
- * Returns the errors found in the file.
- */
+  /** Returns the errors found in the file. */
   public List<Finding> faults() {
     return findings.stream().filter(each -> each.severity() == Finding.Severity.FAULT).toList();
   }
 
-  /**
- * Returns whether the pipeline specifies topics to consume, as every sink must.
- */
+  /** Returns whether the pipeline specifies topics to consume, as every sink must. */
   public boolean readsTopics() {
     // In MirrorMaker, these settings name topics of another cluster.
     return (settings.containsKey("topics") || settings.containsKey("topics.regex"))
         && !settings.getOrDefault(CONNECTOR, "").matches(".*(Source|Mirror).*");
   }
 
-  /**
- * Returns the items of a comma-separated setting; empty if it is not set.
- */
+  /** Returns the items of a comma-separated setting; empty if it is not set. */
   public static List<String> items(Map<String, String> settings, String setting) {
     return Stream.of(settings.getOrDefault(setting, "").split(","))
         .map(String::strip)
@@ -155,9 +146,7 @@ public final class Pipeline {
         .toList();
   }
 
-  /**
- * Returns whether a setting's name indicates that its value must be hidden.
- */
+  /** Returns whether a setting's name indicates that its value must be hidden. */
   public static boolean isSecret(String setting) {
     return SECRET.matcher(setting).matches();
   }
@@ -204,9 +193,7 @@ public final class Pipeline {
     }
   }
 
-  /**
- * Reads settings at the top level, or inside {@code config} as in Connect's REST API.
- */
+  /** Reads settings at the top level, or inside {@code config} as in Connect's REST API. */
   private void readObject(JsonParser json) throws IOException {
     while (json.nextToken() == JsonToken.FIELD_NAME) {
       String setting = json.currentName();
@@ -219,7 +206,9 @@ public final class Pipeline {
       } else {
         fault(
             line,
-            setting + " must be a string, a number or a boolean; write a list as a comma-separated string");
+            setting
+                + " must be a string, a number or a boolean; write a list as a comma-separated"
+                + " string");
         json.skipChildren();
       }
     }
@@ -228,7 +217,9 @@ public final class Pipeline {
   private void put(String setting, String value, int line) {
     String before = settings.put(setting, value);
     if (before != null && !before.equals(value)) {
-      fault(line, "%s is already set in line %d: remove one of them".formatted(setting, line(setting)));
+      fault(
+          line,
+          "%s is already set in line %d: remove one of them".formatted(setting, line(setting)));
     }
     lines.put(setting, line);
   }

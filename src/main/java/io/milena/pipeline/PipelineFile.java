@@ -12,31 +12,28 @@ import java.util.stream.Stream;
 
 /**
  * The unparsed text of a pipeline.
- * @param directory the absolute path of the directory that it was read from, or empty if it was submitted through a form
+ *
+ * @param directory the absolute path of the directory that it was read from, or empty if it was
+ *     submitted through a form
  * @param fileName the pipeline's name followed by {@code .properties} or {@code .json}
  */
 public record PipelineFile(String directory, String fileName, String text) {
 
-  /**
- * The maximum size of a pipeline file, in bytes.
- */
+  /** The maximum size of a pipeline file, in bytes. */
   public static final int BYTES_MAX = 256 * 1024;
 
   /**
- * The file names to read. Unsupported formats that users may try are included, so that they are rejected with an error instead of being ignored.
- */
+   * The file names to read. Unsupported formats that users may try are included, so that they are
+   * rejected with an error instead of being ignored.
+   */
   private static final Pattern NAMES = Pattern.compile("[^.#].*\\.(properties|json|conf|ya?ml)");
 
-  /**
- * Returns the name of the pipeline, which is also the name of its connector.
- */
+  /** Returns the name of the pipeline, which is also the name of its connector. */
   public String name() {
     return fileName.replaceFirst("\\.[^.]*$", "");
   }
 
-  /**
- * Reads one file, or all pipeline files in a directory in name order.
- */
+  /** Reads one file, or all pipeline files in a directory in name order. */
   public static List<PipelineFile> read(Path path) throws IOException {
     if (!Files.isDirectory(path)) {
       return List.of(readOne(path));
@@ -53,8 +50,9 @@ public record PipelineFile(String directory, String fileName, String text) {
   }
 
   /**
- * Checks whether this file holds the secrets of another. If it were treated as a pipeline, it would be sent through the cluster.
- */
+   * Checks whether this file holds the secrets of another. If it were treated as a pipeline, it
+   * would be sent through the cluster.
+   */
   private boolean hasSecretsOf(PipelineFile other) {
     return !text.contains(Pipeline.CONNECTOR)
         && Pattern.compile("\\$\\{file:([^:}]*/)?" + Pattern.quote(fileName) + ":")
@@ -62,9 +60,7 @@ public record PipelineFile(String directory, String fileName, String text) {
             .find();
   }
 
-  /**
- * Returns a path in the form that {@link #directory} uses.
- */
+  /** Returns a path in the form that {@link #directory} uses. */
   public static String nameOf(Path directory) {
     return directory.toAbsolutePath().normalize().toString();
   }

@@ -131,7 +131,8 @@ final class RenamedSettings {
       file.report(
           FAULT,
           given.getFirst(),
-          "delete.handling.mode must be drop, none or rewrite, and drop.tombstones must be true or false");
+          "delete.handling.mode must be drop, none or rewrite, and drop.tombstones must be true or"
+              + " false");
       file.explained.addAll(given);
       return;
     }

@@ -3,7 +3,8 @@ package io.milena.pipeline;
 import java.util.regex.Pattern;
 
 /**
- * Finds passwords in URLs: {@code //user:password@host} and {@code ?password=...}. Connectors hide secrets by setting name, so they log and quote these passwords in clear text.
+ * Finds passwords in URLs: {@code //user:password@host} and {@code ?password=...}. Connectors hide
+ * secrets by setting name, so they log and quote these passwords in clear text.
  */
 public final class UrlPasswords {
 
@@ -14,16 +15,14 @@ public final class UrlPasswords {
 
   private UrlPasswords() {}
 
-  /**
- * Returns the text with each such password replaced by {@code [hidden]}.
- */
+  /** Returns the text with each such password replaced by {@code [hidden]}. */
   public static String hidden(String text) {
     return USER_INFO.matcher(PARAMETER.matcher(text).replaceAll(HIDDEN)).replaceAll(HIDDEN);
   }
 
   /**
- * Returns whether a value contains a literal password rather than a {@code ${...}} placeholder.
- */
+   * Returns whether a value contains a literal password rather than a {@code ${...}} placeholder.
+   */
   public static boolean isWrittenIn(String value) {
     String written = value.replaceAll("\\$\\{[^}]*}", "");
     return !hidden(written).equals(written);

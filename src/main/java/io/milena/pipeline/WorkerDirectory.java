@@ -13,39 +13,27 @@ import org.apache.kafka.common.config.provider.EnvVarConfigProvider;
 import org.apache.kafka.common.config.provider.FileConfigProvider;
 import org.apache.kafka.common.utils.Utils;
 
-/**
- * The files of one worker, which it shares with the commands that run on its machine.
- */
+/** The files of one worker, which it shares with the commands that run on its machine. */
 public record WorkerDirectory(Path path) {
 
-  /**
- * The worker setting that names a directory of pipelines to watch.
- */
+  /** The worker setting that names a directory of pipelines to watch. */
   public static final String PIPELINES = "milena.pipelines";
 
-  /**
- * The worker setting that enables standalone mode, in which offsets are stored in a file.
- */
+  /** The worker setting that enables standalone mode, in which offsets are stored in a file. */
   public static final String STANDALONE = "milena.standalone";
 
-  /**
- * The worker setting with the password of the REST API.
- */
+  /** The worker setting with the password of the REST API. */
   public static final String REST_PASSWORD = "milena.rest.password";
 
   /** The worker setting with the URLs of the cluster's own schema registry. */
   public static final String SCHEMA_REGISTRY = "milena.schema.registry.url";
 
-  /**
- * Returns the file with the worker settings that {@code connect start} assembled.
- */
+  /** Returns the file with the worker settings that {@code connect start} assembled. */
   public Path settings() {
     return path.resolve("started.properties");
   }
 
-  /**
- * Returns the file with the worker's credentials, written by {@code connect grant}.
- */
+  /** Returns the file with the worker's credentials, written by {@code connect grant}. */
   public Path login() {
     return path.resolve("login.properties");
   }
@@ -55,23 +43,17 @@ public record WorkerDirectory(Path path) {
     return path.resolve("skipped.json");
   }
 
-  /**
- * Returns the file with the worker's process ID. It is locked while the process runs.
- */
+  /** Returns the file with the worker's process ID. It is locked while the process runs. */
   public Path pid() {
     return path.resolve("worker.pid");
   }
 
-  /**
- * Returns the file that is written once the worker is ready. It contains the startup banner.
- */
+  /** Returns the file that is written once the worker is ready. It contains the startup banner. */
   public Path ready() {
     return path.resolve("worker.ready");
   }
 
-  /**
- * Returns the log file of a pipeline, or the worker's own log if the name is empty.
- */
+  /** Returns the log file of a pipeline, or the worker's own log if the name is empty. */
   public Path log(String pipeline) {
     return path.resolve(
         pipeline.isEmpty()

@@ -7,16 +7,14 @@ import java.util.Optional;
 import java.util.Set;
 import org.pcollections.HashTreePSet;
 
-/**
- * Decides requests that delete schemas or change compatibility levels and modes.
- */
+/** Decides requests that delete schemas or change compatibility levels and modes. */
 public final class Administration {
 
   private final Registry registry;
 
   /**
- * @param registry the state on which decisions are based
- */
+   * @param registry the state on which decisions are based
+   */
   public Administration(Registry registry) {
     this.registry = registry;
   }
@@ -31,9 +29,7 @@ public final class Administration {
     return mode;
   }
 
-  /**
- * Returns tombstones for a key and for every other spelling of it in the log.
- */
+  /** Returns tombstones for a key and for every other spelling of it in the log. */
   static List<Change> forget(Registry registry, String key) {
     List<Change> tombstones = new ArrayList<>();
     tombstones.add(new Change(key, null));
@@ -44,9 +40,7 @@ public final class Administration {
     return tombstones;
   }
 
-  /**
- * Deletes a subject. The result is the list of deleted version numbers.
- */
+  /** Deletes a subject. The result is the list of deleted version numbers. */
   public Decision<List<Integer>> deleteSubject(String subject, boolean forGood) {
     requireWritable(registry, subject);
     List<SchemaVersion> all = registry.existing(subject, true);
@@ -81,9 +75,7 @@ public final class Administration {
     return new Decision<>(changes, concerned.stream().map(SchemaVersion::version).toList());
   }
 
-  /**
- * Deletes a version. The result is its number.
- */
+  /** Deletes a version. The result is its number. */
   public Decision<Integer> deleteVersion(String subject, String number, boolean forGood) {
     requireWritable(registry, subject);
     SchemaVersion version = registry.version(subject, number, true);
@@ -106,8 +98,9 @@ public final class Administration {
   }
 
   /**
- * Returns the records that permanently delete a version. Its ID is never reused, because clients cache schemas by ID.
- */
+   * Returns the records that permanently delete a version. Its ID is never reused, because clients
+   * cache schemas by ID.
+   */
   private List<Change> erase(SchemaVersion version) {
     List<Change> changes =
         forget(registry, RecordFormat.schemaKey(version.subject(), version.version()));
@@ -129,8 +122,8 @@ public final class Administration {
   }
 
   /**
- * Updates the given settings of a subject, or the global ones. Other settings keep their values.
- */
+   * Updates the given settings of a subject, or the global ones. Other settings keep their values.
+   */
   public Decision<SubjectConfig> configure(String subject, SubjectConfig sent) {
     requireWritable(registry, subject);
     ObjectNode former = registry.configs().get(subject);
@@ -143,8 +136,8 @@ public final class Administration {
   }
 
   /**
- * Deletes the subject-level settings. The result is the configuration that was in effect before.
- */
+   * Deletes the subject-level settings. The result is the configuration that was in effect before.
+   */
   public Decision<SubjectConfig> deleteConfig(String subject) {
     requireWritable(registry, subject);
     boolean hasOwn = registry.configs().containsKey(subject);
@@ -157,9 +150,7 @@ public final class Administration {
         SubjectConfig.of(registry, subject));
   }
 
-  /**
- * Deletes a context that has no subjects, not even soft-deleted ones. The result is its name.
- */
+  /** Deletes a context that has no subjects, not even soft-deleted ones. The result is its name. */
   public Decision<String> deleteContext(String context) {
     if (context.equals(Subjects.DEFAULT_CONTEXT)) {
       throw new RegistryException(
@@ -178,9 +169,10 @@ public final class Administration {
   }
 
   /**
- * Sets the mode of a subject, or the global mode.
- * @param force whether to allow IMPORT mode even though schemas exist
- */
+   * Sets the mode of a subject, or the global mode.
+   *
+   * @param force whether to allow IMPORT mode even though schemas exist
+   */
   public Decision<Mode> setMode(String subject, String name, boolean force) {
     Mode mode =
         Mode.of(name)
@@ -228,9 +220,10 @@ public final class Administration {
   }
 
   /**
- * Deletes the subject-level mode. The result is the mode that was in effect before.
- * @param isRecursive whether to also delete the modes of the subjects in a context
- */
+   * Deletes the subject-level mode. The result is the mode that was in effect before.
+   *
+   * @param isRecursive whether to also delete the modes of the subjects in a context
+   */
   public Decision<Mode> deleteMode(String subject, boolean isRecursive) {
     List<Change> changes =
         within(subject, registry.modes().keySet()).stream()

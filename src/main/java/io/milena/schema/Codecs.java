@@ -9,13 +9,15 @@ import java.util.LinkedHashMap;
 import java.util.function.Supplier;
 
 /**
- * A cache of the codecs of recently used schemas. Creating a codec takes far longer than reading a record. This class is thread-safe.
+ * A cache of the codecs of recently used schemas. Creating a codec takes far longer than reading a
+ * record. This class is thread-safe.
  */
 public final class Codecs {
 
   /**
- * The maximum total size of the cached schemas, in characters. A parsed schema takes about ten bytes per character.
- */
+   * The maximum total size of the cached schemas, in characters. A parsed schema takes about ten
+   * bytes per character.
+   */
   private static final long WEIGHT_MAX = 2_000_000;
 
   private static final int WEIGHT_MIN = 500;
@@ -23,31 +25,33 @@ public final class Codecs {
 
   private final Clock clock;
 
-  /**
- * The cache entries, least recently used first. Guarded by this.
- */
+  /** The cache entries, least recently used first. Guarded by this. */
   private final LinkedHashMap<SchemaContent, Kept> kept = new LinkedHashMap<>(16, 0.75f, true);
 
   private long weight;
 
   /**
- * A cache entry.
- * @param content the schema, compared by identity: an equal schema that is registered after a deletion may reference different schemas
- * @param codec throws if the schema is unusable, so that the failure is cached and not retried for every record
- */
+   * A cache entry.
+   *
+   * @param content the schema, compared by identity: an equal schema that is registered after a
+   *     deletion may reference different schemas
+   * @param codec throws if the schema is unusable, so that the failure is cached and not retried
+   *     for every record
+   */
   private record Kept(SchemaContent content, Supplier<Codec> codec, long weight) {}
 
   /**
- * @param clock the clock for validation timeouts
- */
+   * @param clock the clock for validation timeouts
+   */
   public Codecs(Clock clock) {
     this.clock = clock;
   }
 
   /**
- * Returns the codec for a schema of the registry.
- * @throws InvalidPayloadException if the schema cannot be used
- */
+   * Returns the codec for a schema of the registry.
+   *
+   * @throws InvalidPayloadException if the schema cannot be used
+   */
   @SuppressWarnings("ReferenceEquality")
   public Codec of(Registry registry, SchemaContent content) {
     Kept found;

@@ -4,7 +4,9 @@ import java.util.Arrays;
 import java.util.Optional;
 
 /**
- * The compatibility that a new version of a subject must have. Backward means that the new schema can read data written with earlier ones. Forward means that earlier schemas can read data written with the new one.
+ * The compatibility that a new version of a subject must have. Backward means that the new schema
+ * can read data written with earlier ones. Forward means that earlier schemas can read data written
+ * with the new one.
  */
 public enum CompatibilityLevel {
   NONE(false, false, false),
@@ -18,9 +20,7 @@ public enum CompatibilityLevel {
   final boolean isBackward;
   final boolean isForward;
 
-  /**
- * Whether all earlier versions are checked, not only the latest.
- */
+  /** Whether all earlier versions are checked, not only the latest. */
   final boolean isTransitive;
 
   CompatibilityLevel(boolean isBackward, boolean isForward, boolean isTransitive) {

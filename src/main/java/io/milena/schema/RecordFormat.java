@@ -10,7 +10,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys and values of the {@code _schemas} topic, in the format of Confluent's Schema Registry. The order of the fields in a key matters, because compaction compares bytes.
+ * The keys and values of the {@code _schemas} topic, in the format of Confluent's Schema Registry.
+ * The order of the fields in a key matters, because compaction compares bytes.
  */
 final class RecordFormat {
 
@@ -41,8 +42,8 @@ final class RecordFormat {
   }
 
   /**
- * @param subject the subject, or {@link Subjects#ALL} for the whole default context
- */
+   * @param subject the subject, or {@link Subjects#ALL} for the whole default context
+   */
   static String key(String type, String subject) {
     ObjectNode key = object().put("keytype", type);
     if (!subject.equals(Subjects.ALL)) {
@@ -63,9 +64,7 @@ final class RecordFormat {
     return new Change(schemaKey(version.subject(), version.version()), text(value));
   }
 
-  /**
- * Writes all attributes of a schema except its text, omitting those that have default values.
- */
+  /** Writes all attributes of a schema except its text, omitting those that have default values. */
   static void describe(SchemaContent content, ObjectNode target) {
     if (!content.type().equals(SchemaContent.AVRO)) {
       target.put("schemaType", content.type());
@@ -88,9 +87,7 @@ final class RecordFormat {
     }
   }
 
-  /**
- * Returns the record that creates or deletes a context.
- */
+  /** Returns the record that creates or deletes a context. */
   static Change context(String context, boolean isThere) {
     ObjectNode value = object().put("tenant", "default").put("context", context);
     ObjectNode key = object().put("keytype", CONTEXT).setAll(value);
@@ -98,18 +95,18 @@ final class RecordFormat {
   }
 
   /**
- * Returns a record that preserves the highest ID of a context after its schema is deleted. Other registries ignore this record type.
- * @param id the highest ID, or 0 if the context is deleted too
- */
+   * Returns a record that preserves the highest ID of a context after its schema is deleted. Other
+   * registries ignore this record type.
+   *
+   * @param id the highest ID, or 0 if the context is deleted too
+   */
   static Change highestId(String context, int id) {
     return new Change(
         key(NOOP, Subjects.within(context, "__" + HIGHEST_ID)),
         id == 0 ? null : text(object().put(HIGHEST_ID, id)));
   }
 
-  /**
- * Returns the record that stores settings, preserving the other fields of the previous value.
- */
+  /** Returns the record that stores settings, preserving the other fields of the previous value. */
   static Change setting(
       String type, String subject, ObjectNode settings, @Nullable ObjectNode former) {
     ObjectNode value = object();
@@ -124,8 +121,8 @@ final class RecordFormat {
   }
 
   /**
- * Returns the record that soft-deletes or clears all versions of a subject up to the given one.
- */
+   * Returns the record that soft-deletes or clears all versions of a subject up to the given one.
+   */
   static Change upTo(String type, String subject, int version) {
     return new Change(
         key(type, subject), text(object().put("subject", subject).put("version", version)));

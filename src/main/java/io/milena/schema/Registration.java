@@ -11,37 +11,34 @@ import java.util.Set;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Decides whether a subject accepts a schema, and assigns the schema's ID and version.
- */
+/** Decides whether a subject accepts a schema, and assigns the schema's ID and version. */
 public final class Registration {
 
-  /**
- * The maximum number of incompatibilities to report.
- */
+  /** The maximum number of incompatibilities to report. */
   private static final int REASONS_MAX = 50;
 
   private final Registry registry;
   private final Schemas schemas;
 
   /**
- * @param registry the state on which decisions are based
- */
+   * @param registry the state on which decisions are based
+   */
   public Registration(Registry registry) {
     this.registry = registry;
     this.schemas = new Schemas(registry);
   }
 
   /**
- * A schema as submitted in a request.
- * @param id the ID in the source registry in IMPORT mode, otherwise -1; the same holds for {@code version}
- * @param normalize whether to ignore the order of the schema's parts, regardless of the subject's configuration
- */
+   * A schema as submitted in a request.
+   *
+   * @param id the ID in the source registry in IMPORT mode, otherwise -1; the same holds for {@code
+   *     version}
+   * @param normalize whether to ignore the order of the schema's parts, regardless of the subject's
+   *     configuration
+   */
   public record Sent(SchemaContent content, int id, int version, boolean normalize) {
 
-    /**
- * Parses a request body. Missing fields are treated as null.
- */
+    /** Parses a request body. Missing fields are treated as null. */
     public static Sent of(JsonNode body, boolean normalize) {
       SchemaContent content = RecordFormat.content(body);
       if (content.text().isBlank() && content.metadata() == null && content.ruleSet() == null) {
@@ -58,8 +55,9 @@ public final class Registration {
   }
 
   /**
- * Registers a schema under a subject, unless it is already registered there. The result is its version.
- */
+   * Registers a schema under a subject, unless it is already registered there. The result is its
+   * version.
+   */
   public Decision<SchemaVersion> register(String subject, Sent sent) {
     Mode mode = Administration.requireWritable(registry, subject);
     boolean isImport = mode == Mode.IMPORT;
@@ -144,8 +142,8 @@ public final class Registration {
   }
 
   /**
- * Checks whether the schema was sent as a Protobuf descriptor, whose original text is unknown.
- */
+   * Checks whether the schema was sent as a Protobuf descriptor, whose original text is unknown.
+   */
   private static boolean isDescriptor(SchemaContent sent, ParsedSchema parsed) {
     return parsed instanceof ProtobufSchema && !parsed.text().equals(sent.text());
   }
@@ -171,8 +169,9 @@ public final class Registration {
   }
 
   /**
- * Completes a schema. Metadata and rules that the request omits are inherited from the latest version.
- */
+   * Completes a schema. Metadata and rules that the request omits are inherited from the latest
+   * version.
+   */
   private SchemaContent complete(String subject, SchemaContent sent, String text) {
     Optional<SchemaVersion> latest = registry.latest(subject);
     SubjectConfig config = SubjectConfig.of(registry, subject);
@@ -187,9 +186,10 @@ public final class Registration {
   }
 
   /**
- * Returns the version of a subject that has the given schema, regardless of its formatting.
- * @throws RegistryException if there is no such version
- */
+   * Returns the version of a subject that has the given schema, regardless of its formatting.
+   *
+   * @throws RegistryException if there is no such version
+   */
   public SchemaVersion find(String subject, Sent sent, boolean withDeleted) {
     registry.existing(subject, withDeleted);
     SchemaContent content = resolved(subject, sent.content());
@@ -222,9 +222,7 @@ public final class Registration {
     return sent == null || sent.equals(known) || Objects.equals(completed, known);
   }
 
-  /**
- * Checks whether two schemas are the same, even if one inlines what the other references.
- */
+  /** Checks whether two schemas are the same, even if one inlines what the other references. */
   private boolean isSame(
       SchemaContent known, SchemaContent sent, ParsedSchema parsed, @Nullable String normalized) {
     if (!known.type().equals(sent.type())) {
@@ -245,23 +243,25 @@ public final class Registration {
   }
 
   /**
- * Returns the text of a schema in the requested format.
- * @param format see {@link ParsedSchema#text(String)}
- */
+   * Returns the text of a schema in the requested format.
+   *
+   * @param format see {@link ParsedSchema#text(String)}
+   */
   public String formatted(SchemaContent content, String format) {
     return schemas.parse(content, false).text(format);
   }
 
   /**
- * Returns the reasons why a subject would reject a schema as its next version; empty if it would accept it.
- */
+   * Returns the reasons why a subject would reject a schema as its next version; empty if it would
+   * accept it.
+   */
   public List<String> incompatibilities(String subject, Sent sent) {
     return incompatibilities(subject, sent, registry.versions(subject, false));
   }
 
   /**
- * Returns the reasons why a schema is incompatible with one version; empty if it is compatible.
- */
+   * Returns the reasons why a schema is incompatible with one version; empty if it is compatible.
+   */
   public List<String> incompatibilities(SchemaVersion version, Sent sent) {
     return incompatibilities(version.subject(), sent, List.of(version));
   }

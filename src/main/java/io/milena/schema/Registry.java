@@ -21,11 +21,13 @@ import org.pcollections.TreePMap;
 
 /**
  * The state of the schema registry at some offset of its log. This class is immutable.
+ *
  * @param subjects the versions of each subject by number, including soft-deleted ones
  * @param contexts the IDs that each context has assigned
  * @param configs the values of CONFIG records by subject
  * @param modes the values of MODE records by subject
- * @param spellings for each key in the form that Milena writes, the other forms in which it occurs in the log; compaction retains a record for each form
+ * @param spellings for each key in the form that Milena writes, the other forms in which it occurs
+ *     in the log; compaction retains a record for each form
  */
 public record Registry(
     TreePMap<String, TreePMap<Integer, SchemaVersion>> subjects,
@@ -34,9 +36,7 @@ public record Registry(
     PMap<String, ObjectNode> modes,
     PMap<String, PSet<String>> spellings) {
 
-  /**
- * The state of an empty log.
- */
+  /** The state of an empty log. */
   public static final Registry EMPTY =
       new Registry(
           TreePMap.empty(),
@@ -45,13 +45,9 @@ public record Registry(
           HashTreePMap.empty(),
           HashTreePMap.empty());
 
-  /**
- * Identifies a version of a subject.
- */
+  /** Identifies a version of a subject. */
   public record Place(String subject, int version) {
-    /**
- * The approximate heap size of a version's objects, in bytes.
- */
+    /** The approximate heap size of a version's objects, in bytes. */
     private static final int BYTES = 300;
 
     private int length() {
@@ -60,24 +56,28 @@ public record Registry(
   }
 
   /**
- * A registered schema with its ID.
- * @param guid the GUID of the content
- * @param places the subject versions that use the schema, including soft-deleted ones
- */
+   * A registered schema with its ID.
+   *
+   * @param guid the GUID of the content
+   * @param places the subject versions that use the schema, including soft-deleted ones
+   */
   public record Known(int id, SchemaContent content, UUID guid, PSet<Place> places) {}
 
   /**
- * The schema IDs of a context.
- * @param highest the highest ID ever assigned, according to the log
- * @param textLength the total size of the context's schemas in characters, plus an overhead for each version
- */
+   * The schema IDs of a context.
+   *
+   * @param highest the highest ID ever assigned, according to the log
+   * @param textLength the total size of the context's schemas in characters, plus an overhead for
+   *     each version
+   */
   public record Ids(
       PMap<Integer, Known> byId, PMap<UUID, PSet<Integer>> byGuid, int highest, long textLength) {
     static final Ids NONE = new Ids(HashTreePMap.empty(), HashTreePMap.empty(), 0, 0);
 
     /**
- * Returns the schemas with a GUID, ordered by ID. An import may have registered one schema under several IDs.
- */
+     * Returns the schemas with a GUID, ordered by ID. An import may have registered one schema
+     * under several IDs.
+     */
     Stream<Known> with(UUID guid) {
       return byGuid.getOrDefault(guid, HashTreePSet.empty()).stream().sorted().map(byId::get);
     }
@@ -119,11 +119,13 @@ public record Registry(
   }
 
   /**
- * Returns the state after the next record of the log. Record types that this release does not know are ignored.
- * @param value the record's value, or null for a tombstone
- * @param timestampMs the record's timestamp
- * @throws IllegalArgumentException if the record cannot be parsed
- */
+   * Returns the state after the next record of the log. Record types that this release does not
+   * know are ignored.
+   *
+   * @param value the record's value, or null for a tombstone
+   * @param timestampMs the record's timestamp
+   * @throws IllegalArgumentException if the record cannot be parsed
+   */
   public Registry apply(String key, @Nullable String value, long timestampMs) {
     JsonNode name;
     JsonNode said;
@@ -230,8 +232,9 @@ public record Registry(
   }
 
   /**
- * Adds a version. If its ID already belongs to a different schema, the earlier record wins and this one is ignored.
- */
+   * Adds a version. If its ID already belongs to a different schema, the earlier record wins and
+   * this one is ignored.
+   */
   private Registry with(SchemaVersion version) {
     String context = Subjects.context(version.subject());
     Known known = ids(context).byId().get(version.id());
@@ -283,32 +286,24 @@ public record Registry(
     return contexts.getOrDefault(context, Ids.NONE);
   }
 
-  /**
- * Returns the schema with the given ID; empty if there is none.
- */
+  /** Returns the schema with the given ID; empty if there is none. */
   public Optional<Known> schema(String context, int id) {
     return Optional.ofNullable(ids(context).byId().get(id));
   }
 
-  /**
- * Returns the schema that a record's key or value refers to.
- */
+  /** Returns the schema that a record's key or value refers to. */
   public Optional<Known> schema(Envelope envelope) {
     UUID guid = envelope.guid();
     return guid == null ? schema(Subjects.DEFAULT_CONTEXT, envelope.id()) : schema(guid);
   }
 
-  /**
- * Returns the schema with the given GUID from any context, preferring the default context.
- */
+  /** Returns the schema with the given GUID from any context, preferring the default context. */
   public Optional<Known> schema(UUID guid) {
     return Optional.ofNullable(ids(guid).firstEntry())
         .flatMap(first -> schema(first.getKey(), first.getValue()));
   }
 
-  /**
- * Returns the ID of the schema with the given GUID in each context that has it.
- */
+  /** Returns the ID of the schema with the given GUID in each context that has it. */
   public SortedMap<String, Integer> ids(UUID guid) {
     SortedMap<String, Integer> found = new TreeMap<>();
     contexts.forEach((context, ids) ->
@@ -316,40 +311,36 @@ public record Registry(
     return found;
   }
 
-  /**
- * Returns the highest ID assigned in a context, or 0 if none has been assigned.
- */
+  /** Returns the highest ID assigned in a context, or 0 if none has been assigned. */
   public int highestId(String context) {
     return ids(context).highest();
   }
 
-  /**
- * Returns the total size of all schemas, in characters.
- */
+  /** Returns the total size of all schemas, in characters. */
   public long textLength() {
     return contexts.values().stream().mapToLong(Ids::textLength).sum();
   }
 
   /**
- * Returns the total size of all settings and modes, in characters. It is recomputed on every call.
- */
+   * Returns the total size of all settings and modes, in characters. It is recomputed on every
+   * call.
+   */
   public long settingsLength() {
     return Stream.concat(configs.values().stream(), modes.values().stream())
         .mapToLong(each -> Place.BYTES + each.toString().length())
         .sum();
   }
 
-  /**
- * Returns the versions of a subject in ascending order; empty if the subject does not exist.
- */
+  /** Returns the versions of a subject in ascending order; empty if the subject does not exist. */
   public List<SchemaVersion> versions(String subject, boolean withDeleted) {
     Collection<SchemaVersion> all = subjects.getOrDefault(subject, TreePMap.empty()).values();
     return all.stream().filter(each -> withDeleted || !each.isDeleted()).toList();
   }
 
   /**
- * Returns the latest version, soft-deleted or not, under which a subject has the given schema. An alias is resolved first.
- */
+   * Returns the latest version, soft-deleted or not, under which a subject has the given schema. An
+   * alias is resolved first.
+   */
   public Optional<SchemaVersion> versionOf(String subject, Known schema) {
     return versions(meant(subject), true).reversed().stream()
         .filter(each -> each.id() == schema.id() && each.content().hasSameText(schema.content()))
@@ -357,8 +348,9 @@ public record Registry(
   }
 
   /**
- * Returns the subjects in other contexts that have the same name as a subject of the default context.
- */
+   * Returns the subjects in other contexts that have the same name as a subject of the default
+   * context.
+   */
   public Stream<String> namesakes(String subject) {
     return contexts.keySet().stream()
         .sorted()
@@ -366,18 +358,14 @@ public record Registry(
         .filter(each -> !each.equals(subject) && subjects.containsKey(each));
   }
 
-  /**
- * Resolves an alias. Returns the name itself if it is not configured as an alias.
- */
+  /** Resolves an alias. Returns the name itself if it is not configured as an alias. */
   public String meant(String subject) {
     ObjectNode config = configs.get(subject);
     String alias = config == null ? "" : config.path("alias").asText("");
     return alias.isEmpty() ? subject : Subjects.within(Subjects.context(subject), alias);
   }
 
-  /**
- * Returns the latest version that is not deleted.
- */
+  /** Returns the latest version that is not deleted. */
   public Optional<SchemaVersion> latest(String subject) {
     return Optional.ofNullable(subjects.get(subject)).stream()
         .flatMap(versions -> versions.descendingMap().values().stream())
@@ -386,10 +374,12 @@ public record Registry(
   }
 
   /**
- * Returns a version of a subject.
- * @param version the version number, or {@code latest} or -1 for the latest version that is not deleted
- * @throws RegistryException if there is no such version
- */
+   * Returns a version of a subject.
+   *
+   * @param version the version number, or {@code latest} or -1 for the latest version that is not
+   *     deleted
+   * @throws RegistryException if there is no such version
+   */
   public SchemaVersion version(String subject, String version, boolean withDeleted) {
     List<SchemaVersion> versions = existing(subject, withDeleted);
     int number = number(version);
@@ -402,10 +392,11 @@ public record Registry(
   }
 
   /**
- * Returns the latest version of a subject whose metadata has the given properties.
- * @param values the property values, in the order of {@code keys}
- * @throws RegistryException if there is no such version
- */
+   * Returns the latest version of a subject whose metadata has the given properties.
+   *
+   * @param values the property values, in the order of {@code keys}
+   * @throws RegistryException if there is no such version
+   */
   public SchemaVersion withProperties(
       String subject, List<String> keys, List<String> values, boolean withDeleted) {
     return existing(subject, withDeleted).reversed().stream()
@@ -425,9 +416,7 @@ public record Registry(
             () -> new RegistryException(RegistryException.SCHEMA_NOT_FOUND, "Schema not found"));
   }
 
-  /**
- * Parses a version number. Returns -1 for the latest version.
- */
+  /** Parses a version number. Returns -1 for the latest version. */
   static int number(String version) {
     if (version.equals("latest")) {
       return -1;
@@ -447,9 +436,10 @@ public record Registry(
   }
 
   /**
- * Returns the versions of a subject.
- * @throws RegistryException if it has none
- */
+   * Returns the versions of a subject.
+   *
+   * @throws RegistryException if it has none
+   */
   public List<SchemaVersion> existing(String subject, boolean withDeleted) {
     List<SchemaVersion> versions = versions(subject, withDeleted);
     if (versions.isEmpty()) {
@@ -460,9 +450,10 @@ public record Registry(
   }
 
   /**
- * Resolves a schema reference.
- * @throws RegistryException if the referenced version does not exist
- */
+   * Resolves a schema reference.
+   *
+   * @throws RegistryException if the referenced version does not exist
+   */
   SchemaVersion referred(SchemaReference reference) {
     try {
       return version(
@@ -475,9 +466,7 @@ public record Registry(
     }
   }
 
-  /**
- * Returns the IDs of the schemas, in any context, that reference a version.
- */
+  /** Returns the IDs of the schemas, in any context, that reference a version. */
   public List<Integer> referringTo(SchemaVersion version, boolean withDeleted) {
     return subjects.values().stream()
         .flatMap(versions -> versions.values().stream())
@@ -489,17 +478,13 @@ public record Registry(
         .toList();
   }
 
-  /**
- * Returns the subject-level mode, if one is set.
- */
+  /** Returns the subject-level mode, if one is set. */
   public Optional<Mode> ownMode(String subject) {
     return Optional.ofNullable(modes.get(subject))
         .flatMap(value -> Mode.of(value.path("mode").asText()));
   }
 
-  /**
- * Returns the effective mode of a subject.
- */
+  /** Returns the effective mode of a subject. */
   public Mode mode(String subject) {
     Optional<Mode> ofContext =
         ownMode(Subjects.allOfContext(subject)).or(() -> ownMode(Subjects.GLOBAL));

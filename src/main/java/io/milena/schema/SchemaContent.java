@@ -7,6 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The content that a schema ID identifies. Equal content has the same ID throughout a context.
+ *
  * @param type the schema type, such as AVRO
  * @param metadata the metadata as submitted, or null
  * @param ruleSet the rules as submitted, which clients execute, or null
@@ -18,18 +19,14 @@ public record SchemaContent(
     @Nullable JsonNode metadata,
     @Nullable JsonNode ruleSet) {
 
-  /**
- * The default schema type.
- */
+  /** The default schema type. */
   public static final String AVRO = "AVRO";
 
   public SchemaContent {
     references = List.copyOf(references);
   }
 
-  /**
- * Returns the total length of the text, references, metadata and rules, in characters.
- */
+  /** Returns the total length of the text, references, metadata and rules, in characters. */
   public int length() {
     return text.length()
         + references.toString().length()
@@ -48,8 +45,8 @@ public record SchemaContent(
   }
 
   /**
- * Returns a copy in which references without a context are qualified with the subject's context.
- */
+   * Returns a copy in which references without a context are qualified with the subject's context.
+   */
   SchemaContent of(String subject) {
     String context = Subjects.context(subject);
     return context.equals(Subjects.DEFAULT_CONTEXT) || references.isEmpty()

@@ -12,7 +12,8 @@ import java.util.TreeSet;
 import java.util.UUID;
 
 /**
- * Computes the GUID that identifies a schema in every registry: the MD5 hash of its content, in the order that Confluent's clients use.
+ * Computes the GUID that identifies a schema in every registry: the MD5 hash of its content, in the
+ * order that Confluent's clients use.
  */
 public final class SchemaGuid {
 
@@ -28,9 +29,7 @@ public final class SchemaGuid {
     }
   }
 
-  /**
- * Returns the GUID of a schema.
- */
+  /** Returns the GUID of a schema. */
   public static UUID of(SchemaContent content) {
     SchemaGuid guid = new SchemaGuid();
     guid.add(content.text());
@@ -61,9 +60,7 @@ public final class SchemaGuid {
     hash.update(text.getBytes(StandardCharsets.UTF_8));
   }
 
-  /**
- * Hashes the fields of an object in name order, each followed by its value or values.
- */
+  /** Hashes the fields of an object in name order, each followed by its value or values. */
   private void fields(JsonNode object) {
     TreeMap<String, JsonNode> fields = new TreeMap<>();
     object.properties().forEach(each -> fields.put(each.getKey(), each.getValue()));

@@ -12,7 +12,8 @@ import org.apache.kafka.common.header.Header;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies a topic's schema validation to the records of one batch. Soft-deleted versions are accepted, because consumers can still look them up.
+ * Applies a topic's schema validation to the records of one batch. Soft-deleted versions are
+ * accepted, because consumers can still look them up.
  */
 public final class SchemaRule implements RecordInspection.Rule {
 
@@ -29,9 +30,7 @@ public final class SchemaRule implements RecordInspection.Rule {
     this.parts = asked.stream().map(Part::new).toList();
   }
 
-  /**
- * Returns whether a record was rejected that a newer state of the registry might accept.
- */
+  /** Returns whether a record was rejected that a newer state of the registry might accept. */
   public boolean hasMissedSchemas() {
     return hasMissedSchemas;
   }
@@ -55,17 +54,16 @@ public final class SchemaRule implements RecordInspection.Rule {
   }
 
   /**
- * Validates either the keys or the values. It caches the last schema, because most records have the same schema as the previous one.
- */
+   * Validates either the keys or the values. It caches the last schema, because most records have
+   * the same schema as the previous one.
+   */
   private final class Part {
     private final SchemaValidation asked;
     private @Nullable Envelope last;
     private Registry.@Nullable Known schema;
     private @Nullable Codec codec;
 
-    /**
- * A subject under which the cached schema is known to be registered.
- */
+    /** A subject under which the cached schema is known to be registered. */
     private @Nullable String subject;
 
     Part(SchemaValidation asked) {

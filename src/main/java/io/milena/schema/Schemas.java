@@ -8,17 +8,13 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/**
- * Parses schemas together with the registered schemas that they reference.
- */
+/** Parses schemas together with the registered schemas that they reference. */
 public final class Schemas {
 
   private static final int REFERENCES_DEEP_MAX = 100;
   private static final int REFERENCES_MAX = 1_000;
 
-  /**
- * The maximum total size of the schemas that one schema references, in characters.
- */
+  /** The maximum total size of the schemas that one schema references, in characters. */
   private static final int REFERRED_MAX = 4_000_000;
 
   private final Registry registry;
@@ -28,10 +24,11 @@ public final class Schemas {
   }
 
   /**
- * Parses a schema.
- * @param isNew whether to apply the strict checks for new schemas
- * @throws RegistryException if the schema is invalid or references a schema that does not exist
- */
+   * Parses a schema.
+   *
+   * @param isNew whether to apply the strict checks for new schemas
+   * @throws RegistryException if the schema is invalid or references a schema that does not exist
+   */
   ParsedSchema parse(SchemaContent content, boolean isNew) {
 
     try {
@@ -44,9 +41,11 @@ public final class Schemas {
   }
 
   /**
- * Returns all direct and transitive references of a schema. Each appears once, after its own references.
- * @throws RegistryException if a reference is missing or a limit is exceeded
- */
+   * Returns all direct and transitive references of a schema. Each appears once, after its own
+   * references.
+   *
+   * @throws RegistryException if a reference is missing or a limit is exceeded
+   */
   public List<Referred> referred(SchemaContent content) {
     List<Referred> referred = new ArrayList<>();
     collect(content, new HashSet<>(), referred, 0);

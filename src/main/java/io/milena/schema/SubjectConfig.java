@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The settings of a subject, as exposed by {@code /config}.
+ *
  * @param json the settings; must not be modified
  */
 public record SubjectConfig(ObjectNode json) {
@@ -35,16 +36,15 @@ public record SubjectConfig(ObjectNode json) {
           Map.entry("defaultRuleSet", JsonNodeType.OBJECT),
           Map.entry("overrideRuleSet", JsonNodeType.OBJECT));
 
-  /**
- * Returns the subject-level settings, if there are any.
- */
+  /** Returns the subject-level settings, if there are any. */
   public static Optional<SubjectConfig> own(Registry registry, String subject) {
     return Optional.ofNullable(registry.configs().get(subject)).map(SubjectConfig::known);
   }
 
   /**
- * Returns the effective settings. Each comes from the subject, or else its context, or else the global configuration.
- */
+   * Returns the effective settings. Each comes from the subject, or else its context, or else the
+   * global configuration.
+   */
   public static SubjectConfig of(Registry registry, String subject) {
     ObjectNode all = RecordFormat.object().put(LEVEL, CompatibilityLevel.BACKWARD.name());
     for (String each : List.of(Subjects.GLOBAL, Subjects.allOfContext(subject), subject)) {
@@ -54,9 +54,10 @@ public record SubjectConfig(ObjectNode json) {
   }
 
   /**
- * Parses the settings in a request body, where the level is named {@code compatibility}.
- * @throws RegistryException if a value is invalid
- */
+   * Parses the settings in a request body, where the level is named {@code compatibility}.
+   *
+   * @throws RegistryException if a value is invalid
+   */
   public static SubjectConfig sent(JsonNode body) {
     body.forEachEntry((name, value) -> {
       JsonNodeType type = FIELDS.get(name);
@@ -89,9 +90,7 @@ public record SubjectConfig(ObjectNode json) {
     return new SubjectConfig(json);
   }
 
-  /**
- * Returns the settings in the format of a request body.
- */
+  /** Returns the settings in the format of a request body. */
   public ObjectNode asSent() {
     ObjectNode sent = json.deepCopy();
     return json.has(LEVEL) ? sent.set("compatibility", sent.remove(LEVEL)) : sent;
@@ -129,8 +128,9 @@ public record SubjectConfig(ObjectNode json) {
   }
 
   /**
- * Returns the compatibility group of a schema. Only versions in the same group must be compatible.
- */
+   * Returns the compatibility group of a schema. Only versions in the same group must be
+   * compatible.
+   */
   String group(SchemaContent content) {
     JsonNode metadata = content.metadata();
     return metadata == null
@@ -139,22 +139,22 @@ public record SubjectConfig(ObjectNode json) {
   }
 
   /**
- * Merges the default metadata, a schema's own metadata and the override, in increasing precedence.
- */
+   * Merges the default metadata, a schema's own metadata and the override, in increasing
+   * precedence.
+   */
   @Nullable JsonNode metadata(@Nullable JsonNode own) {
     return merged(merged(json.get("defaultMetadata"), own), json.get("overrideMetadata"));
   }
 
-  /**
- * Merges the default rules, a schema's own rules and the override, in increasing precedence.
- */
+  /** Merges the default rules, a schema's own rules and the override, in increasing precedence. */
   @Nullable JsonNode ruleSet(@Nullable JsonNode own) {
     return merged(merged(json.get("defaultRuleSet"), own), json.get("overrideRuleSet"));
   }
 
   /**
- * Merges objects field by field and concatenates lists. A rule replaces an earlier rule of the same name.
- */
+   * Merges objects field by field and concatenates lists. A rule replaces an earlier rule of the
+   * same name.
+   */
   private static @Nullable JsonNode merged(@Nullable JsonNode under, @Nullable JsonNode over) {
     if (under instanceof ObjectNode lower && over instanceof ObjectNode upper) {
       ObjectNode both = lower.deepCopy();

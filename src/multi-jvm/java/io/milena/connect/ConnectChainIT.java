@@ -83,12 +83,12 @@ class ConnectChainIT {
             .replace("ConvertUuid", "ConvertUid");
     assertThat(faults("shop", text))
         .contains(
-            "shop.properties:6: warning: database.password can be read",
-            "shop.properties:7: nothing reads databse.include.list: did you mean"
+            "shop.properties:6: warning: database.password is readable",
+            "shop.properties:7: unknown setting databse.include.list: did you mean"
                 + " database.include.list?",
-            "shop.properties:9: value.converter.schemas.enable does nothing unless value.converter"
+            "shop.properties:9: value.converter.schemas.enable has no effect unless value.converter"
                 + " is set",
-            "shop.properties:10: 3 replicas take as many nodes, and the cluster has 1",
+            "shop.properties:10: replication factor 3 exceeds the number of nodes (1)",
             "did you mean io.milena.connect.transforms.ConvertUuid?",
             "topic.prefix is missing")
         .containsPattern(
@@ -100,7 +100,7 @@ class ConnectChainIT {
     chain.sql("SET GLOBAL binlog_format = STATEMENT");
     try {
       assertThat(faults("shop", chain.text("shop")))
-          .contains("shop.properties:3: the server does not log changes of rows");
+          .contains("shop.properties:3: the server does not log row changes");
     } finally {
       chain.sql("SET GLOBAL binlog_format = ROW");
     }
@@ -126,9 +126,9 @@ class ConnectChainIT {
         .contains(
             "copy.properties:2: topic db.shop.prodcts does not exist: did you mean"
                 + " db.shop.products?",
-            "copy.properties:6: record_key takes keys with schemas",
+            "copy.properties:6: record_key requires keys with schemas",
             "copy.properties:7: warning: the keys are JSON with schemas",
-            "copy.properties:9: the values are of type string, and a JDBC sink takes rows",
+            "copy.properties:9: the values are of type string, but a JDBC sink needs rows",
             "copy.properties:10: insert.mode is 'upsret': choose one of insert, upsert, update")
         .containsPattern("copy.properties:5: .*Access denied");
   }
@@ -138,12 +138,13 @@ class ConnectChainIT {
     assertThat(
             faults("other", "connector.class = MySqlConector\ndatabase.password = ${env:NOT_SET}"))
         .contains(
-            "Did you mean MySqlConnector? 'bin/milena connect install debezium-mysql'",
+            "Did you mean MySqlConnector? Run 'bin/milena connect install debezium-mysql'",
             ":2: NOT_SET is not in the worker's environment");
     assertThat(faults("other", chain.text("search").replace("db.shop.products", "salaries")))
         .contains(
-            "lacks rights on Topic salaries (Read): 'bin/milena connect grant other.properties'",
-            "lacks rights on Group connect-other");
+            "lacks permissions on Topic salaries (Read): 'bin/milena connect grant"
+                + " other.properties'",
+            "lacks permissions on Group connect-other");
   }
 
   @Test

@@ -93,7 +93,7 @@ class RegistryConvertersIT {
                 + "transforms.f.delimiter = _");
     assertThat(chain.milena(0, "connect apply --dry-run " + flattened))
         .contains("Flatten replaces NULL in field 'note'")
-        .doesNotContain("not tried");
+        .doesNotContain("not tested");
     chain.milena(0, "connect apply " + source);
     awaitRecords(name, 4);
     apply(

@@ -60,7 +60,7 @@ class StandaloneWorkerIT {
     String text = source("followed", "one\n");
     Path file = Files.writeString(worker.pipelines.resolve("followed.properties"), text);
     await("followed", status -> status.path("records").asInt() == 1);
-    assertThat(connect(ExitCode.CONFLICT, "remove followed")).contains("remove its file");
+    assertThat(connect(ExitCode.CONFLICT, "remove followed")).contains("delete its file");
     Files.writeString(file, text + "batch.sise = 1");
     await(
         "followed",
@@ -68,7 +68,7 @@ class StandaloneWorkerIT {
             status
                 .path("cause")
                 .asText()
-                .matches("followed.properties:4: .*batch.size.*runs on as it was.*"));
+                .matches("followed.properties:4: .*batch.size.*is still running.*"));
     Files.delete(file);
     await("followed", JsonNode::isMissingNode);
   }
@@ -84,7 +84,7 @@ class StandaloneWorkerIT {
             status
                 .path("cause")
                 .asText()
-                .matches("NoSuchFileException: .*failure \\d+; tried again.*"));
+                .matches("NoSuchFileException: .*failure \\d+; retrying.*"));
     Files.createDirectory(copy.getParent());
     await("out", status -> status.path("records").asInt() == 1);
     connect(0, "reset in");
@@ -134,9 +134,9 @@ class StandaloneWorkerIT {
     assertThat(put("slips?dry_run=true", text).body())
         .contains(
             "did you mean db.public.orders?",
-            "no quotes",
+            "must not be quoted",
             "write ${env:PASSWORD}",
-            "url can be read");
+            "url is readable");
   }
 
   /** They ask AppInfoParser for it, which is elsewhere since Kafka 4.4. */
@@ -156,7 +156,7 @@ class StandaloneWorkerIT {
   void refusalsOfTheWorkerReachTheCaller() throws Exception {
     assertThat(put("wrong", "connector.class = Nothing").statusCode()).isEqualTo(422);
     assertThat(put("wrong?group=nobody", "a = b").body())
-        .contains("no worker of group 'nobody' runs");
+        .contains("no worker of group 'nobody' is running");
     assertThat(connect(ExitCode.NOT_FOUND, "pause wrong")).contains("there is no pipeline 'wrong'");
   }
 

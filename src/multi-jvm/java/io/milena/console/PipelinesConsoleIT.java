@@ -39,7 +39,7 @@ class PipelinesConsoleIT {
       try (FileWorker _ = new FileWorker(directory, node.bootstrap())) {
         visitor.sees("0 pipelines on 1 worker");
         fillIn(visitor, sink + "task.max = 1");
-        visitor.sees("Line 5: nothing reads task.max", "the values are JSON without schemas");
+        visitor.sees("Line 5: unknown setting task.max", "the values are JSON without schemas");
         visitor.inspect("pipeline-dry-run");
         visitor.type(
             "Settings",

@@ -97,7 +97,7 @@ class SecuredNodeCommandsTest {
         "topics create orders --partitions 1 --config milena.value.payload.validation=true"
             + ofNode());
     assertThat(run(ExitCode.USAGE, "produce orders " + lines + ofNode()))
-        .contains("names no schema");
+        .contains("has no schema ID");
     assertThat(
             run(
                 ExitCode.USAGE,

@@ -68,11 +68,11 @@ class PipelineTest {
       delimiter = '|',
       textBlock =
           """
-          a.properties    | x=1~x=2     | :2: x is set in line 1 already
-          a.json          | {~"x": [1]} | :2: x must be a text
-          a.json          | {~"x": 1,,  | :2: this is no JSON
+          a.properties    | x=1~x=2     | :2: x is already set in line 1
+          a.json          | {~"x": [1]} | :2: x must be a string
+          a.json          | {~"x": 1,,  | :2: invalid JSON
           a.conf          | x=1         | rename the file
-          ../a.properties | x=1         | is no name for a pipeline
+          ../a.properties | x=1         | is not a valid pipeline name
           """)
   void whatCannotBeReadIsToldWithItsLine(String fileName, String text, String fault) {
     assertThat(of(fileName, text.replace('~', '\n')).faults().getFirst().in(fileName))

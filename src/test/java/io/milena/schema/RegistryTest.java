@@ -264,10 +264,10 @@ class RegistryTest {
               .formatted(i, i - 1);
     }
     String withDefaults = avro.replace("#", ",'default':{}");
-    assertThatThrownBy(() -> register("a", withDefaults, "")).hasMessageContaining("too intricate");
+    assertThatThrownBy(() -> register("a", withDefaults, "")).hasMessageContaining("too complex");
     String plain = avro.replace("#", "");
     register("a", plain.replace("int", "long"), "");
-    assertThatThrownBy(() -> register("a", plain, "")).hasMessageContaining("too intricate");
+    assertThatThrownBy(() -> register("a", plain, "")).hasMessageContaining("too complex");
     String json = "{'$ref':'#/$defs/d50','$defs':{" + definitions + "}}";
     register("j", json, "'schemaType':'JSON'");
     assertThatThrownBy(
@@ -352,7 +352,7 @@ class RegistryTest {
     restartAfterCompaction();
     assertThat(registry.latest("other")).isPresent();
     assertThatThrownBy(() -> register("other", EMPTY, "'id':3,'version':1"))
-        .hasMessageContaining("is another schema");
+        .hasMessageContaining("has a different schema");
   }
 
   @ParameterizedTest

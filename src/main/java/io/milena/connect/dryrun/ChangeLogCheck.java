@@ -16,13 +16,12 @@ import java.util.Map;
 import java.util.concurrent.ExecutionException;
 
 /**
- * Part of step 4: checks that a database logs the changes that Debezium needs. Most do not by default, and neither connecting nor taking a snapshot reveals that.
+ * Part of step 4: checks that a database logs the changes that Debezium needs. Most do not by
+ * default, and neither connecting nor taking a snapshot reveals that.
  */
 final class ChangeLogCheck {
 
-  /**
- * A finding that is reported unless the SQL expression {@code holds} is true.
- */
+  /** A finding that is reported unless the SQL expression {@code holds} is true. */
   private record Condition(String holds, Severity severity, String text) {}
 
   private static final List<Condition> POSTGRES =
@@ -30,32 +29,37 @@ final class ChangeLogCheck {
           new Condition(
               "current_setting('wal_level') = 'logical'",
               Severity.FAULT,
-              "PostgreSQL does not log row changes: run ALTER SYSTEM SET wal_level = logical, and restart it"),
+              "PostgreSQL does not log row changes: run ALTER SYSTEM SET wal_level = logical, and"
+                  + " restart it"),
           // Hosted databases grant this privilege through their own roles.
           new Condition(
               "(SELECT rolreplication OR rolsuper FROM pg_roles WHERE rolname = current_user)",
               Severity.WARNING,
-              "the user seems to lack the privilege to read changes: run ALTER ROLE ... REPLICATION"),
+              "the user seems to lack the privilege to read changes: run ALTER ROLE ..."
+                  + " REPLICATION"),
           new Condition(
               "has_database_privilege(current_database(), 'CREATE') OR EXISTS (SELECT FROM"
                   + " pg_publication)",
               Severity.WARNING,
-              "the user cannot create a publication: create one, specify it in publication.name and set publication.autocreate.mode = disabled"));
+              "the user cannot create a publication: create one, specify it in publication.name and"
+                  + " set publication.autocreate.mode = disabled"));
 
   private static final List<Condition> BINLOG =
       List.of(
           new Condition(
               "@@log_bin AND @@global.binlog_format = 'ROW' AND @@global.binlog_row_image = 'FULL'",
               Severity.FAULT,
-              "the server does not log row changes: start it with log_bin, binlog_format = ROW and binlog_row_image = FULL"),
+              "the server does not log row changes: start it with log_bin, binlog_format = ROW and"
+                  + " binlog_row_image = FULL"),
           new Condition(
               "@@binlog_expire_logs_seconds NOT BETWEEN 1 AND 86400",
               Severity.WARNING,
-              "the server keeps its binlog for a day at most, so a pipeline that is down for longer must copy everything again: raise binlog_expire_logs_seconds"));
+              "the server keeps its binlog for a day at most, so a pipeline that is down for longer"
+                  + " must copy everything again: raise binlog_expire_logs_seconds"));
 
   /**
- * The conditions by the package name of the Debezium connector, which is also the JDBC scheme.
- */
+   * The conditions by the package name of the Debezium connector, which is also the JDBC scheme.
+   */
   private static final Map<String, List<Condition>> CONDITIONS =
       Map.of("postgresql", POSTGRES, "mysql", BINLOG, "mariadb", BINLOG);
 

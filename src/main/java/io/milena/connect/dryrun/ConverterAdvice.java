@@ -8,9 +8,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.util.Arrays;
 
-/**
- * Infers from a record's bytes which converter can read them.
- */
+/** Infers from a record's bytes which converter can read them. */
 final class ConverterAdvice {
 
   private static final ObjectMapper JSON =
@@ -19,16 +17,17 @@ final class ConverterAdvice {
   private ConverterAdvice() {}
 
   /**
- * Returns a description of the format of the bytes, with the settings that read it.
- * @param side "key" or "value"
- */
+   * Returns a description of the format of the bytes, with the settings that read it.
+   *
+   * @param side "key" or "value"
+   */
   static String of(String side, byte[] bytes) {
     String advice;
     JsonNode json = parse(bytes);
     if (bytes.length > Integer.BYTES && bytes[0] == 0) {
       advice =
-          "SIDEs appear to be in the schema registry's wire format: set SIDE.converter = AvroConverter,"
-              + " ProtobufConverter or JsonSchemaConverter";
+          "SIDEs appear to be in the schema registry's wire format: set SIDE.converter ="
+              + " AvroConverter, ProtobufConverter or JsonSchemaConverter";
     } else if (hasSchema(bytes)) {
       advice =
           "SIDEs are JSON with schemas: set SIDE.converter = JsonConverter and"
@@ -47,9 +46,7 @@ final class ConverterAdvice {
     return "the " + advice.replace("SIDE", side);
   }
 
-  /**
- * Returns whether the bytes are in JsonConverter's format with an embedded schema.
- */
+  /** Returns whether the bytes are in JsonConverter's format with an embedded schema. */
   static boolean hasSchema(byte[] bytes) {
     JsonNode json = parse(bytes);
     return json.size() == 2 && json.has("schema") && json.has("payload");

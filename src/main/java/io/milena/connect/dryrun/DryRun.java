@@ -18,7 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks a set of related pipelines, sources first. A sink whose topics are still empty is tested with the records that the sources would write. An error in one step does not prevent the other steps from running.
+ * Checks a set of related pipelines, sources first. A sink whose topics are still empty is tested
+ * with the records that the sources would write. An error in one step does not prevent the other
+ * steps from running.
  */
 public final class DryRun {
 
@@ -46,8 +48,9 @@ public final class DryRun {
   }
 
   /**
- * Creates a dry run. Without records it runs only the first four steps, as is done before a pipeline is applied.
- */
+   * Creates a dry run. Without records it runs only the first four steps, as is done before a
+   * pipeline is applied.
+   */
   public DryRun(Workplace worker, boolean withRecords) {
     this.worker = worker;
     this.withRecords = withRecords;

@@ -13,17 +13,16 @@ import java.util.Properties;
 import java.util.ServiceLoader;
 import org.apache.kafka.common.utils.Utils;
 
-/**
- * Opens database connections with the JDBC drivers in a connector's plugin.
- */
+/** Opens database connections with the JDBC drivers in a connector's plugin. */
 final class Jdbc {
 
   private Jdbc() {}
 
   /**
- * Opens a connection. Returns empty if no driver accepts the URL.
- * @param prefix the prefix of the user and password settings
- */
+   * Opens a connection. Returns empty if no driver accepts the URL.
+   *
+   * @param prefix the prefix of the user and password settings
+   */
   static Optional<Connection> connect(Trial trial, String url, String prefix) throws SQLException {
     return connect(trial, url, prefix, new Properties());
   }

@@ -14,7 +14,9 @@ import java.util.concurrent.ExecutionException;
 import java.util.regex.Pattern;
 
 /**
- * Step 4: connects and authenticates to the external system. Many connectors do so during validation, and attribute any failure to the host setting. JDBC connectors do not, so this step connects for them.
+ * Step 4: connects and authenticates to the external system. Many connectors do so during
+ * validation, and attribute any failure to the host setting. JDBC connectors do not, so this step
+ * connects for them.
  */
 final class LoginStep {
 
@@ -43,9 +45,7 @@ final class LoginStep {
     return FOR_LOGIN.matcher(setting).matches();
   }
 
-  /**
- * Reports a connection or authentication failure at the setting that is most likely wrong.
- */
+  /** Reports a connection or authentication failure at the setting that is most likely wrong. */
   static void refused(Trial trial, String blamed, String complaint) {
     String said =
         Causes.sentence(
@@ -72,7 +72,8 @@ final class LoginStep {
       trial.fault(
           LOGIN,
           blamed,
-          "the worker does not trust the certificate of the external system: specify its CA certificate in "
+          "the worker does not trust the certificate of the external system: specify its CA"
+              + " certificate in "
               + (trial.connector() instanceof SearchSinkConnector
                   ? "connection.ca.file"
                   : "the connector's trust store"));
@@ -96,14 +97,18 @@ final class LoginStep {
           trial.fault(
               LOGIN,
               URL,
-              "no driver accepts this connection.url: add one with 'bin/milena connect install jdbc --with GROUP:ARTIFACT:VERSION'");
+              "no driver accepts this connection.url: add one with 'bin/milena connect install jdbc"
+                  + " --with GROUP:ARTIFACT:VERSION'");
         }
       } catch (ExecutionException failure) {
         refused(trial, URL, Causes.sentence(failure));
       }
     } else if (!trial.isDebeziumSource() && !(trial.connector() instanceof SearchSinkConnector)) {
       trial.add(
-          LOGIN, SKIPPED, "", "checked only to the extent that this connector's own validation does");
+          LOGIN,
+          SKIPPED,
+          "",
+          "checked only to the extent that this connector's own validation does");
     } else if (trial.hasFault(Finding.Step.VALUES)) {
       trial.add(LOGIN, SKIPPED, "", "not fully checked, because some values are invalid");
     } else if (trial.isDebeziumSource()) {
@@ -112,9 +117,7 @@ final class LoginStep {
     }
   }
 
-  /**
- * Connects through JDBC, and returns false if no driver accepts the URL.
- */
+  /** Connects through JDBC, and returns false if no driver accepts the URL. */
   private boolean logInByJdbc() throws SQLException {
     Optional<java.sql.Connection> connection =
         Jdbc.connect(trial, trial.setting(URL), "connection.");

@@ -34,7 +34,8 @@ import org.apache.kafka.connect.transforms.predicates.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Step 5: passes real records through the converters and transforms, and captures each record before and after every transform.
+ * Step 5: passes real records through the converters and transforms, and captures each record
+ * before and after every transform.
  */
 final class RecordsStep {
 
@@ -47,8 +48,9 @@ final class RecordsStep {
   private final PlainJson json = new PlainJson();
 
   /**
- * A source adds its records to {@code wouldBeWritten}. A sink reads from that list if its topics are empty.
- */
+   * A source adds its records to {@code wouldBeWritten}. A sink reads from that list if its topics
+   * are empty.
+   */
   RecordsStep(Trial trial, List<ConsumerRecord<byte[], byte[]>> wouldBeWritten) {
     this.trial = trial;
     this.wouldBeWritten = wouldBeWritten;
@@ -84,7 +86,8 @@ final class RecordsStep {
           RECORDS,
           Severity.WARNING,
           "table.include.list",
-          "the source returned no records: check that the data to read is named correctly and is not empty");
+          "the source returned no records: check that the data to read is named correctly and is"
+              + " not empty");
     }
     for (SourceRecord read : records) {
       SourceRecord record = transform(read);
@@ -189,7 +192,8 @@ final class RecordsStep {
       trial.fault(
           RECORDS,
           "value.converter",
-          "the values have no schemas, which a JDBC sink needs to derive its columns: keep schemas.enable = true in both the source and this sink");
+          "the values have no schemas, which a JDBC sink needs to derive its columns: keep"
+              + " schemas.enable = true in both the source and this sink");
     } else if (record.value() != null && record.valueSchema().type() != Schema.Type.STRUCT) {
       trial.fault(
           RECORDS,
@@ -201,7 +205,8 @@ final class RecordsStep {
       trial.fault(
           RECORDS,
           "primary.key.mode",
-          "record_key requires keys with schemas, but these records have none: configure the source to write them, or choose another mode");
+          "record_key requires keys with schemas, but these records have none: configure the source"
+              + " to write them, or choose another mode");
     }
   }
 
@@ -266,9 +271,7 @@ final class RecordsStep {
     }
   }
 
-  /**
- * Applies the transforms. Returns null if one of them drops the record or fails.
- */
+  /** Applies the transforms. Returns null if one of them drops the record or fails. */
   private <R extends ConnectRecord<R>> @Nullable R transform(R read) throws ClassNotFoundException {
     List<Stage> stages = new ArrayList<>(List.of(stage("read", read)));
     trial.samples.add(stages);

@@ -33,22 +33,21 @@ import org.apache.kafka.connect.transforms.Transformation;
 import org.apache.kafka.connect.transforms.predicates.Predicate;
 
 /**
- * Step 1: finds mistakes that Connect would silently ignore, or would report with a long dump of Java objects.
+ * Step 1: finds mistakes that Connect would silently ignore, or would report with a long dump of
+ * Java objects.
  */
 final class SettingsStep {
 
   /**
- * The setting that lists settings that are valid although the connector does not declare them.
- */
+   * The setting that lists settings that are valid although the connector does not declare them.
+   */
   private static final String UNCHECKED = "milena.unchecked";
 
   private static final int MISSPELT_LETTERS_MAX = 2;
   private static final List<String> CONVERTERS =
       List.of("key.converter", "value.converter", "header.converter");
 
-  /**
- * The settings that are passed through to clients, drivers and libraries.
- */
+  /** The settings that are passed through to clients, drivers and libraries. */
   private static final Pattern HANDED_ON =
       Pattern.compile(
           "((producer|consumer|admin)\\.override|(key|value|header)\\.converter|topic\\.creation|schema\\.history\\.internal"
@@ -62,9 +61,7 @@ final class SettingsStep {
   private final Map<String, String> written;
   private final Set<String> known = new TreeSet<>(Set.of(UNCHECKED, SourceSamples.ALLOWED));
 
-  /**
- * The prefixes of plugins that are not installed, whose settings cannot be checked.
- */
+  /** The prefixes of plugins that are not installed, whose settings cannot be checked. */
   private final List<String> unknownPrefixes = new ArrayList<>();
 
   SettingsStep(Trial trial) {
@@ -126,7 +123,8 @@ final class SettingsStep {
           WARNING,
           setting,
           setting
-              + " is readable in this file and through Connect's REST API: use ${env:NAME} or ${file:PATH:KEY}");
+              + " is readable in this file and through Connect's REST API: use ${env:NAME} or"
+              + " ${file:PATH:KEY}");
     }
     try {
       String resolved =
@@ -150,7 +148,8 @@ final class SettingsStep {
       trial.fault(
           SETTINGS,
           setting,
-          Causes.sentence(failure) + ": specify the absolute path of a file on the worker's machine");
+          Causes.sentence(failure)
+              + ": specify the absolute path of a file on the worker's machine");
       return value;
     }
   }

@@ -20,14 +20,13 @@ import org.apache.kafka.connect.storage.OffsetStorageReader;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs a source task from the beginning until it has returned a few records, without committing anything.
+ * Runs a source task from the beginning until it has returned a few records, without committing
+ * anything.
  */
 final class SourceSamples
     implements SourceTaskContext, SourceConnectorContext, OffsetStorageReader {
 
-  /**
- * The setting that specifies whether a dry run may read from the source.
- */
+  /** The setting that specifies whether a dry run may read from the source. */
   static final String ALLOWED = "milena.sample";
 
   private static final Duration FIRST_RECORD_WAIT = Duration.ofSeconds(20);
@@ -48,8 +47,9 @@ final class SourceSamples
   }
 
   /**
- * Returns whether reading is known to have no side effects. Other sources may remove messages from a queue, and MirrorMaker creates topics.
- */
+   * Returns whether reading is known to have no side effects. Other sources may remove messages
+   * from a queue, and MirrorMaker creates topics.
+   */
   static boolean isHarmless(Trial trial) {
     return trial.settings.containsKey(ALLOWED)
         ? Boolean.parseBoolean(trial.setting(ALLOWED))
@@ -62,8 +62,9 @@ final class SourceSamples
   }
 
   /**
- * Configures a snapshot that uses no locks, history, slot or signals, because the real connector may be running.
- */
+   * Configures a snapshot that uses no locks, history, slot or signals, because the real connector
+   * may be running.
+   */
   private void leaveNoTraceOfDebezium() {
     String unique = "dry_run_" + Long.toHexString(ThreadLocalRandom.current().nextLong());
     settings.keySet().removeIf(setting -> setting.matches("(heartbeat|signal|notification)\\..*"));

@@ -30,7 +30,8 @@ import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.utils.internals.SecurityUtils;
 
 /**
- * Step 3: checks that the topics exist or can be created, and that the worker has the permissions that it needs.
+ * Step 3: checks that the topics exist or can be created, and that the worker has the permissions
+ * that it needs.
  */
 final class TopicsStep {
 
@@ -177,8 +178,9 @@ final class TopicsStep {
   }
 
   /**
- * Finds a topic for the same table. In PREFIX.MIDDLE.TABLE, the middle part is the database for MySQL but the schema for PostgreSQL.
- */
+   * Finds a topic for the same table. In PREFIX.MIDDLE.TABLE, the middle part is the database for
+   * MySQL but the schema for PostgreSQL.
+   */
   private static Optional<String> ofSameTable(String topic, Set<String> topics) {
     String table = "." + topic.substring(topic.lastIndexOf('.') + 1);
     return topics.stream().filter(each -> each.endsWith(table)).findFirst();
@@ -200,7 +202,8 @@ final class TopicsStep {
           TOPICS,
           Severity.NOTE,
           need.setting(),
-          "topic %s does not exist yet: a source among these files is expected to create it".formatted(topic));
+          "topic %s does not exist yet: a source among these files is expected to create it"
+              .formatted(topic));
     } else {
       trial.add(
           TOPICS,
@@ -212,7 +215,9 @@ final class TopicsStep {
                   meant
                       .map(each -> "did you mean " + each + "?")
                       .orElse(
-                          "apply its source first, or run 'bin/milena topics create " + topic + "'")));
+                          "apply its source first, or run 'bin/milena topics create "
+                              + topic
+                              + "'")));
     }
   }
 }

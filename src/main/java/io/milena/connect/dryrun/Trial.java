@@ -27,9 +27,7 @@ import org.apache.kafka.connect.sink.SinkConnector;
 import org.apache.kafka.connect.util.LoggingContext;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The state of one pipeline's dry run, including the findings so far.
- */
+/** The state of one pipeline's dry run, including the findings so far. */
 final class Trial {
 
   private static final Duration PATIENCE = Duration.ofSeconds(45);
@@ -39,8 +37,8 @@ final class Trial {
   final Pipeline pipeline;
 
   /**
- * The complete connector configuration. The first step resolves its {@code ${...}} placeholders.
- */
+   * The complete connector configuration. The first step resolves its {@code ${...}} placeholders.
+   */
   final Map<String, String> settings;
 
   /** The settings of the connector that runs under this name; empty if there is none. */
@@ -80,16 +78,12 @@ final class Trial {
     return !isSink() && connector().getClass().getName().startsWith("io.debezium.");
   }
 
-  /**
- * Returns the value of a setting, or an empty string if it is not set.
- */
+  /** Returns the value of a setting, or an empty string if it is not set. */
   String setting(String name) {
     return settings.getOrDefault(name, "");
   }
 
-  /**
- * Instantiates a transform, predicate or converter as Connect would for this connector.
- */
+  /** Instantiates a transform, predicate or converter as Connect would for this connector. */
   Object plugin(String className) throws ClassNotFoundException {
     return worker.plugins().newPlugin(className, null, loader());
   }
@@ -101,8 +95,9 @@ final class Trial {
   }
 
   /**
- * Runs connector code on a separate thread with the connector's class loader. A timeout applies, because the code may never return.
- */
+   * Runs connector code on a separate thread with the connector's class loader. A timeout applies,
+   * because the code may never return.
+   */
   <T> T inConnector(Callable<T> work) throws ExecutionException, InterruptedException {
     FutureTask<T> task =
         new FutureTask<>(() -> {
@@ -126,8 +121,9 @@ final class Trial {
   }
 
   /**
- * Reports an error. Only the first error of each setting is reported, because later ones follow from it.
- */
+   * Reports an error. Only the first error of each setting is reported, because later ones follow
+   * from it.
+   */
   void fault(Step step, String setting, String text) {
     if (setting.isEmpty() || faulty.add(setting)) {
       add(step, Severity.FAULT, setting, text);

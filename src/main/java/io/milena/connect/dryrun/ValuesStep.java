@@ -19,7 +19,8 @@ import org.apache.kafka.connect.runtime.rest.entities.ConfigValueInfo;
 import org.apache.kafka.connect.util.FutureCallback;
 
 /**
- * Step 2: runs Connect's validation. Connectors test their connection only if all values are valid, so validation is repeated without the invalid values.
+ * Step 2: runs Connect's validation. Connectors test their connection only if all values are valid,
+ * so validation is repeated without the invalid values.
  */
 final class ValuesStep {
 
@@ -27,8 +28,9 @@ final class ValuesStep {
       Pattern.compile("(transforms|predicates|\\w+\\.converter)(\\..*)?");
 
   /**
- * The valid values of JDBC sink settings. Debezium's JDBC sink does not declare them, so its own validation accepts misspelled values.
- */
+   * The valid values of JDBC sink settings. Debezium's JDBC sink does not declare them, so its own
+   * validation accepts misspelled values.
+   */
   private static final Map<String, List<String>> JDBC_CHOICES =
       Map.of(
           "insert.mode", List.of("insert", "upsert", "update"),
@@ -102,9 +104,7 @@ final class ValuesStep {
     return (message.contains(setting) ? "" : setting + ": ") + Causes.sentence(message);
   }
 
-  /**
- * Returns the first validation error of each setting.
- */
+  /** Returns the first validation error of each setting. */
   private Map<String, String> validate(Map<String, String> settings)
       throws ExecutionException, InterruptedException {
     FutureCallback<ConfigInfos> answer = new FutureCallback<>();

@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The parts of a worker that a dry run needs.
+ *
  * @param settings the worker's configuration
  * @param client the settings with which its clients connect to the cluster
  * @param login the names of the client settings that are used for authentication
@@ -36,9 +37,7 @@ public record Workplace(
     Map<String, Object> client,
     Set<String> login) {
 
-  /**
- * Returns the worker ID, which is the HOST:PORT of its REST API.
- */
+  /** Returns the worker ID, which is the HOST:PORT of its REST API. */
   public String id() {
     return herder.connectMetrics().workerId();
   }
@@ -74,9 +73,7 @@ public record Workplace(
     return herder.plugins();
   }
 
-  /**
- * Creates a read_committed consumer of raw bytes that belongs to no group.
- */
+  /** Creates a read_committed consumer of raw bytes that belongs to no group. */
   KafkaConsumer<byte[], byte[]> consumer() {
     Map<String, Object> all = new HashMap<>(client);
     all.put(ConsumerConfig.ALLOW_AUTO_CREATE_TOPICS_CONFIG, false);
@@ -84,9 +81,7 @@ public record Workplace(
     return new KafkaConsumer<>(all, new ByteArrayDeserializer(), new ByteArrayDeserializer());
   }
 
-  /**
- * Creates the config providers for {@code ${name:...}}. The caller must close them.
- */
+  /** Creates the config providers for {@code ${name:...}}. The caller must close them. */
   Map<String, ConfigProvider> providers() {
     Map<String, ConfigProvider> providers = new HashMap<>();
     for (String name : settings.getList(WorkerConfig.CONFIG_PROVIDERS_CONFIG)) {

@@ -18,9 +18,7 @@ import org.jspecify.annotations.Nullable;
 /** Converts records to the actions of a {@code _bulk} request. */
 final class BulkActions {
 
-  /**
- * The maximum size of a document ID. A longer ID makes the engine reject the whole request.
- */
+  /** The maximum size of a document ID. A longer ID makes the engine reject the whole request. */
   private static final int ID_BYTES_MAX = 512;
 
   private final PlainJson json = new PlainJson();
@@ -76,8 +74,8 @@ final class BulkActions {
     String document = json.of(record.valueSchema(), record.value());
     if (!document.startsWith("{")) {
       throw new DataException(
-          "the value has no fields, so it cannot be a document: read JSON with JsonConverter, or wrap it"
-              + " with the transform HoistField");
+          "the value has no fields, so it cannot be a document: read JSON with JsonConverter, or"
+              + " wrap it with the transform HoistField");
     }
     return document;
   }
@@ -107,8 +105,9 @@ final class BulkActions {
   }
 
   /**
- * Converts a key to a document ID. A key with one field yields that field's value, and a key with several fields yields their JSON.
- */
+   * Converts a key to a document ID. A key with one field yields that field's value, and a key with
+   * several fields yields their JSON.
+   */
   private String text(@Nullable Schema schema, @Nullable Object key) {
     return switch (key) {
       case String text -> text;

@@ -36,7 +36,8 @@ import org.apache.kafka.connect.errors.ConnectException;
 import org.apache.kafka.connect.errors.RetriableException;
 
 /**
- * An HTTP client for Elasticsearch and OpenSearch. Transient failures are thrown as {@link RetriableException}, and all others as {@link ConnectException}.
+ * An HTTP client for Elasticsearch and OpenSearch. Transient failures are thrown as {@link
+ * RetriableException}, and all others as {@link ConnectException}.
  */
 final class SearchEngine implements AutoCloseable {
 
@@ -52,8 +53,8 @@ final class SearchEngine implements AutoCloseable {
   private static final int ANSWER_BYTES_MAX = 16 << 20;
 
   /**
- * Errors that the engine reports with status 400 for every document, regardless of its content.
- */
+   * Errors that the engine reports with status 400 for every document, regardless of its content.
+   */
   private static final Pattern OF_THE_ENGINE =
       Pattern.compile(
           "^(Validation Failed: .*this action would add|no write index is defined|pipeline with id"
@@ -91,8 +92,9 @@ final class SearchEngine implements AutoCloseable {
   }
 
   /**
- * Checks that the engine is reachable and accepts the credentials. The user does not need permission for the request that is used.
- */
+   * Checks that the engine is reachable and accepts the credentials. The user does not need
+   * permission for the request that is used.
+   */
   void logIn() {
     HttpResponse<String> answer = send(request("/").timeout(CONNECT_TIMEOUT));
     // Elasticsearch sends this header to authenticated clients, even if it serves nothing at its
@@ -196,7 +198,8 @@ final class SearchEngine implements AutoCloseable {
     }
     if (status != 200) {
       String said =
-          "%s responded with status %d: %s".formatted(url, status, Causes.shortened(answer.body(), 300));
+          "%s responded with status %d: %s"
+              .formatted(url, status, Causes.shortened(answer.body(), 300));
       throw status == 400 || status == 413
           ? new ConnectException(said)
           : new RetriableException(said);
@@ -229,8 +232,7 @@ final class SearchEngine implements AutoCloseable {
       return context;
     } catch (IOException | GeneralSecurityException failure) {
       throw new ConnectException(
-          "%s: %s is not a readable PEM certificate file"
-              .formatted(SearchSettings.AUTHORITY, file),
+          "%s: %s is not a readable PEM certificate file".formatted(SearchSettings.AUTHORITY, file),
           failure);
     }
   }

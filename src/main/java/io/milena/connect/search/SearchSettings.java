@@ -32,8 +32,18 @@ final class SearchSettings extends AbstractConfig {
             matching("https?://[^\\s,@?#]+", "specify a single URL, such as http://127.0.0.1:9200"),
             Importance.HIGH,
             "The URL of the search engine.")
-        .define(USER, ConfigDef.Type.STRING, "", Importance.MEDIUM, "The user name for basic authentication.")
-        .define(PASSWORD, ConfigDef.Type.PASSWORD, "", Importance.MEDIUM, "The password for basic authentication.")
+        .define(
+            USER,
+            ConfigDef.Type.STRING,
+            "",
+            Importance.MEDIUM,
+            "The user name for basic authentication.")
+        .define(
+            PASSWORD,
+            ConfigDef.Type.PASSWORD,
+            "",
+            Importance.MEDIUM,
+            "The password for basic authentication.")
         .define(
             API_KEY,
             ConfigDef.Type.PASSWORD,

@@ -26,9 +26,7 @@ public final class SearchSinkConnector extends SinkConnector {
     return SearchSettings.definition();
   }
 
-  /**
- * Validates the settings, and tests the connection if its settings are valid.
- */
+  /** Validates the settings, and tests the connection if its settings are valid. */
   @Override
   public org.apache.kafka.common.config.Config validate(Map<String, String> given) {
     Map<String, ConfigValue> values = config().validateAll(given);

@@ -20,7 +20,9 @@ import org.apache.kafka.connect.transforms.util.SchemaUtil;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Converts 16-byte UUIDs, as databases store them in {@code BINARY(16)}, to their standard text form. It converts both the key and the value, so that a tombstone has the same key as the row that it deletes.
+ * Converts 16-byte UUIDs, as databases store them in {@code BINARY(16)}, to their standard text
+ * form. It converts both the key and the value, so that a tombstone has the same key as the row
+ * that it deletes.
  */
 public final class ConvertUuid<R extends ConnectRecord<R>> implements Transformation<R>, Versioned {
 

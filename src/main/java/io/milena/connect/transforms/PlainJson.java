@@ -8,7 +8,8 @@ import org.apache.kafka.connect.json.JsonConverter;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Converts Connect data to plain JSON: without a schema, with decimals as numbers, and with nulls preserved.
+ * Converts Connect data to plain JSON: without a schema, with decimals as numbers, and with nulls
+ * preserved.
  */
 public final class PlainJson {
 
@@ -27,9 +28,10 @@ public final class PlainJson {
   }
 
   /**
- * Returns the data as one line of JSON.
- * @throws DataException if the data does not match the schema
- */
+   * Returns the data as one line of JSON.
+   *
+   * @throws DataException if the data does not match the schema
+   */
   public String of(@Nullable Schema schema, @Nullable Object data) {
     return data == null ? "null" : new String(converter.fromConnectData("", schema, data), UTF_8);
   }

@@ -1,6 +1,4 @@
-/**
- * The transforms that every worker provides in addition to Apache Kafka's.
- */
+/** The transforms that every worker provides in addition to Apache Kafka's. */
 @NullMarked
 package io.milena.connect.transforms;
 

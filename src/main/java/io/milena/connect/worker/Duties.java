@@ -19,7 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The threads that a worker runs in addition to Connect's. They publish reports, handle requests and watch the pipeline directory.
+ * The threads that a worker runs in addition to Connect's. They publish reports, handle requests
+ * and watch the pipeline directory.
  */
 final class Duties {
 
@@ -28,8 +29,8 @@ final class Duties {
   private static final Duration FAILURE_PAUSE = Duration.ofSeconds(5);
 
   /**
- * The maximum number of concurrent requests. Each dry run holds a connector and its connections.
- */
+   * The maximum number of concurrent requests. Each dry run holds a connector and its connections.
+   */
   private static final int REQUESTS_MAX = 4;
 
   private interface Duty {
@@ -65,9 +66,10 @@ final class Duties {
   }
 
   /**
- * Applies the pipeline directory once and starts the threads.
- * @return the first report
- */
+   * Applies the pipeline directory once and starts the threads.
+   *
+   * @return the first report
+   */
   List<PipelineStatus> begin() throws InterruptedException {
     Runtime.getRuntime().addShutdownHook(new Thread(this::leave, "milena-leave"));
     repeat("reports", WorkerReport.INTERVAL, this::report);

@@ -18,15 +18,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps connectors in sync with the files in a directory. A file is applied when it changes. A rejected file is retried with backoff, because its database may not be up yet. A change made through REST is shown in the status and remains until the file is applied again.
+ * Keeps connectors in sync with the files in a directory. A file is applied when it changes. A
+ * rejected file is retried with backoff, because its database may not be up yet. A change made
+ * through REST is shown in the status and remains until the file is applied again.
  */
 final class FollowedDirectory {
 
   private static final Logger LOG = LoggerFactory.getLogger(FollowedDirectory.class);
 
   /**
- * The pseudo-pipeline that is reported while the directory is unreadable. No pipeline can have this name.
- */
+   * The pseudo-pipeline that is reported while the directory is unreadable. No pipeline can have
+   * this name.
+   */
   private static final String ITSELF = "_directory";
 
   private record Refusal(String faults, Restarts tries) {}
@@ -48,8 +51,9 @@ final class FollowedDirectory {
   }
 
   /**
- * Polls the directory and applies the files that are due. A change takes effect only after two polls have seen the same contents, because editors write files in several steps.
- */
+   * Polls the directory and applies the files that are due. A change takes effect only after two
+   * polls have seen the same contents, because editors write files in several steps.
+   */
   void look() throws InterruptedException {
     List<PipelineFile> files;
     try {
@@ -106,9 +110,7 @@ final class FollowedDirectory {
     }
   }
 
-  /**
- * Returns the errors of rejected files by pipeline name. This method is thread-safe.
- */
+  /** Returns the errors of rejected files by pipeline name. This method is thread-safe. */
   Map<String, String> refused() {
     return refusals.entrySet().stream()
         .collect(Collectors.toMap(Map.Entry::getKey, each -> each.getValue().faults));

@@ -26,9 +26,7 @@ import org.apache.kafka.connect.util.LoggingContext;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Executes {@link WorkerRequest}s.
- */
+/** Executes {@link WorkerRequest}s. */
 final class Operations {
 
   private static final Logger LOG = LoggerFactory.getLogger(Operations.class);
@@ -71,9 +69,7 @@ final class Operations {
     }
   }
 
-  /**
- * Applies each file that has no errors, sources first.
- */
+  /** Applies each file that has no errors, sources first. */
   List<Verdict> apply(List<PipelineFile> files, boolean isDryRun) throws InterruptedException {
     DryRun dryRun = new DryRun(worker, isDryRun);
     List<Verdict> verdicts = new ArrayList<>();
@@ -87,7 +83,9 @@ final class Operations {
       verdicts.add(
           isOnly
               ? apply(pipeline, dryRun, isDryRun)
-              : refused(pipeline, "another file defines a pipeline with the same name: rename one of them"));
+              : refused(
+                  pipeline,
+                  "another file defines a pipeline with the same name: rename one of them"));
     }
     return verdicts;
   }
@@ -164,9 +162,7 @@ final class Operations {
         List.of());
   }
 
-  /**
- * Removes the connectors that came from a directory that no longer contains their file.
- */
+  /** Removes the connectors that came from a directory that no longer contains their file. */
   List<Verdict> removeOthers(String directory, List<PipelineFile> files, boolean isDryRun)
       throws InterruptedException {
     List<Verdict> verdicts = new ArrayList<>();
@@ -229,9 +225,7 @@ final class Operations {
     }
   }
 
-  /**
- * Returns a connector's settings; empty if the connector does not exist.
- */
+  /** Returns a connector's settings; empty if the connector does not exist. */
   Map<String, String> running(String name) {
     ConnectorInfo connector = herder.connectorInfo(name);
     return connector == null ? Map.of() : connector.config();

@@ -17,13 +17,12 @@ import org.glassfish.jersey.server.ContainerRequest;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client for this worker's own REST API, which forwards changes to the leader of the worker group.
+ * A client for this worker's own REST API, which forwards changes to the leader of the worker
+ * group.
  */
 final class OwnRest {
 
-  /**
- * The retry timeout. It is longer than it takes to detect a dead leader and elect a new one.
- */
+  /** The retry timeout. It is longer than it takes to detect a dead leader and elect a new one. */
   private static final Duration PATIENCE = Duration.ofSeconds(40);
 
   private static final Duration PAUSE = Duration.ofMillis(300);
@@ -41,10 +40,11 @@ final class OwnRest {
   }
 
   /**
- * Sends a request for a connector, and retries while workers rebalance or tasks stop.
- * @param rest the part of the URL after the connector's name
- * @throws ConnectRestException the last error response, if the request does not succeed
- */
+   * Sends a request for a connector, and retries while workers rebalance or tasks stop.
+   *
+   * @param rest the part of the URL after the connector's name
+   * @throws ConnectRestException the last error response, if the request does not succeed
+   */
   void call(String method, String connector, String rest, @Nullable Object body)
       throws InterruptedException {
     URI url =

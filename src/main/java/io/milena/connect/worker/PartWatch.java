@@ -24,7 +24,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Monitors one connector or task on this worker. It measures the record rate and restarts it according to {@link Restarts}.
+ * Monitors one connector or task on this worker. It measures the record rate and restarts it
+ * according to {@link Restarts}.
  */
 final class PartWatch {
 
@@ -39,8 +40,9 @@ final class PartWatch {
   private Restarts restarts = Restarts.NONE;
 
   /**
- * The approximate position at which a sink failed without identifying a record, or empty. The external system may be the cause, so retries continue.
- */
+   * The approximate position at which a sink failed without identifying a record, or empty. The
+   * external system may be the cause, so retries continue.
+   */
   private String near = "";
 
   private @Nullable AbstractStatus<?> counted;
@@ -56,9 +58,7 @@ final class PartWatch {
     recordsAtMs = nowMs;
   }
 
-  /**
- * Returns the status of a connector or task based only on Connect's status.
- */
+  /** Returns the status of a connector or task based only on Connect's status. */
   static Part plain(Origin origin, AbstractStatus<?> status) {
     State state =
         switch (status.state()) {
@@ -77,9 +77,7 @@ final class PartWatch {
         "");
   }
 
-  /**
- * Returns the current status, and restarts the connector or task if a retry is due.
- */
+  /** Returns the current status, and restarts the connector or task if a retry is due. */
   Part look(AbstractStatus<?> status, long nowMs) {
     long total = measure(nowMs);
     Part plain = plain(origin, status);
@@ -163,8 +161,9 @@ final class PartWatch {
   }
 
   /**
- * Describes where a sink failed. A sink that simply throws does not identify the record, which must be at or after the committed offsets.
- */
+   * Describes where a sink failed. A sink that simply throws does not identify the record, which
+   * must be at or after the committed offsets.
+   */
   private String uncommitted() {
     FutureCallback<ConnectorOffsets> offsets = new FutureCallback<>();
     herder.connectorOffsets(origin.pipeline(), offsets);

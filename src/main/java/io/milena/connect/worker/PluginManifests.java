@@ -18,15 +18,18 @@ import org.apache.kafka.connect.runtime.isolation.PluginType;
 import org.apache.kafka.connect.runtime.isolation.PluginUtils;
 
 /**
- * Writes the ServiceLoader manifests that a plugin lacks to an additional jar in its directory (KIP-898). Its classes are then scanned once, by {@code connect install}, instead of at every worker start.
+ * Writes the ServiceLoader manifests that a plugin lacks to an additional jar in its directory
+ * (KIP-898). Its classes are then scanned once, by {@code connect install}, instead of at every
+ * worker start.
  */
 public final class PluginManifests {
 
   private PluginManifests() {}
 
   /**
- * Scans the plugin directory given as the argument, and prints one line for each plugin class with its type (such as sink) and name.
- */
+   * Scans the plugin directory given as the argument, and prints one line for each plugin class
+   * with its type (such as sink) and name.
+   */
   public static void main(String[] arguments) throws IOException {
     Path directory = Path.of(arguments[0]).toRealPath();
     List<Object> jars = new ArrayList<>(PluginUtils.pluginUrls(directory));

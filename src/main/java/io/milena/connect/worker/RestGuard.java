@@ -18,31 +18,27 @@ import org.apache.kafka.connect.rest.ConnectRestExtensionContext;
 import org.apache.kafka.connect.runtime.rest.entities.ErrorMessage;
 
 /**
- * Protects Connect's REST API, through which a client can read the worker's files and environment and act with its permissions. It rejects requests from web pages and, if a password is set, requests without it.
+ * Protects Connect's REST API, through which a client can read the worker's files and environment
+ * and act with its permissions. It rejects requests from web pages and, if a password is set,
+ * requests without it.
  */
 public final class RestGuard implements ConnectRestExtension {
 
   private static final Pattern LOOPBACK =
       Pattern.compile("(?i)(localhost|127(\\.\\d{1,3}){3}|\\[::1])(:\\d+)?");
 
-  /**
- * The requests between workers. Connect verifies their signatures itself (KIP-507).
- */
+  /** The requests between workers. Connect verifies their signatures itself (KIP-507). */
   private static final Pattern SIGNED =
       Pattern.compile("POST /?connectors/[^/]+/tasks|PUT /?connectors/[^/]+/fence");
 
   private String password = "";
 
-  /**
- * Returns whether HOST or HOST:PORT is a loopback address, without consulting DNS.
- */
+  /** Returns whether HOST or HOST:PORT is a loopback address, without consulting DNS. */
   static boolean isLoopback(String authority) {
     return LOOPBACK.matcher(authority).matches();
   }
 
-  /**
- * Returns the value of the Authorization header that is accepted.
- */
+  /** Returns the value of the Authorization header that is accepted. */
   static String authorization(String password) {
     return "Basic " + Base64.getEncoder().encodeToString(("connect:" + password).getBytes(UTF_8));
   }
@@ -70,11 +66,15 @@ public final class RestGuard implements ConnectRestExtension {
         request.abortWith(
             refusal(
                     403,
-                    "requests from web pages are not allowed: use a non-browser client and connect to 127.0.0.1 or localhost")
+                    "requests from web pages are not allowed: use a non-browser client and connect"
+                        + " to 127.0.0.1 or localhost")
                 .build());
       } else if (!password.isEmpty() && !isLetIn(request)) {
         request.abortWith(
-            refusal(401, "authenticate as user 'connect' with the worker's " + WorkerDirectory.REST_PASSWORD)
+            refusal(
+                    401,
+                    "authenticate as user 'connect' with the worker's "
+                        + WorkerDirectory.REST_PASSWORD)
                 .header("WWW-Authenticate", "Basic realm=\"connect\"")
                 .build());
       }

@@ -31,7 +31,8 @@ import org.apache.kafka.connect.storage.StatusBackingStore;
 import org.apache.kafka.connect.util.ConnectorTaskId;
 
 /**
- * Periodically checks all pipelines. Each worker supervises only the connectors and tasks that it runs, so nothing is restarted twice and no particular worker is required.
+ * Periodically checks all pipelines. Each worker supervises only the connectors and tasks that it
+ * runs, so nothing is restarted twice and no particular worker is required.
  */
 final class Supervisor {
 
@@ -52,9 +53,11 @@ final class Supervisor {
   }
 
   /**
- * Performs the restarts that are due and returns the status of all pipelines. This method is not thread-safe.
- * @param refused the errors of files that were not applied, by pipeline name
- */
+   * Performs the restarts that are due and returns the status of all pipelines. This method is not
+   * thread-safe.
+   *
+   * @param refused the errors of files that were not applied, by pipeline name
+   */
   List<PipelineStatus> round(Map<String, String> refused) {
     Map<String, ConnectorInfo> connectors = new TreeMap<>();
     herder.connectors().forEach(name -> connectors.computeIfAbsent(name, herder::connectorInfo));
@@ -80,7 +83,10 @@ final class Supervisor {
               PipelineStatus.State.REFUSED,
               0,
               0,
-              fault + (all.containsKey(name) ? " (the previous configuration is still running)" : ""));
+              fault
+                  + (all.containsKey(name)
+                      ? " (the previous configuration is still running)"
+                      : ""));
       all.put(name, status.with(Stream.concat(status.parts().stream(), Stream.of(file)).toList()));
     });
     return List.copyOf(all.values());
@@ -141,7 +147,8 @@ final class Supervisor {
   private static String remark(ConnectorInfo connector, boolean hasSeenNothing) {
     Map<String, String> settings = connector.config();
     if (!ConnectorSettings.isAsApplied(settings)) {
-      return "created or changed through the REST API: 'bin/milena connect apply FILE --dry-run' shows how it differs from a file";
+      return "created or changed through the REST API: 'bin/milena connect apply FILE --dry-run'"
+                 + " shows how it differs from a file";
     }
     String uncopied = settings.get(ConnectorSettings.UNCOPIED_TABLES);
     if (uncopied != null) {
@@ -169,8 +176,9 @@ final class Supervisor {
   }
 
   /**
- * Counts the records in dead-letter topics, which Connect creates with one partition. A topic whose offsets are unavailable counts as empty.
- */
+   * Counts the records in dead-letter topics, which Connect creates with one partition. A topic
+   * whose offsets are unavailable counts as empty.
+   */
   private Map<String, Long> count(Set<String> topics) {
     Map<String, CompletableFuture<Long>> asked = new HashMap<>();
     for (String topic : topics) {

@@ -20,7 +20,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Captures information that Connect only logs: the record at which a task failed, and the error that a task keeps retrying while it is reported as running.
+ * Captures information that Connect only logs: the record at which a task failed, and the error
+ * that a task keeps retrying while it is reported as running.
  */
 final class Troubles extends UnsynchronizedAppenderBase<ILoggingEvent> {
 
@@ -34,8 +35,9 @@ final class Troubles extends UnsynchronizedAppenderBase<ILoggingEvent> {
           Pattern.DOTALL);
 
   /**
- * How long an error counts as recent. It exceeds the backoff of connectors that retry internally (10 seconds for Debezium).
- */
+   * How long an error counts as recent. It exceeds the backoff of connectors that retry internally
+   * (10 seconds for Debezium).
+   */
   private static final Duration RECENT = Duration.ofSeconds(20);
 
   private record Trouble(String cause, long atNanos) {}
@@ -92,31 +94,26 @@ final class Troubles extends UnsynchronizedAppenderBase<ILoggingEvent> {
   }
 
   /**
- * Returns the last record that a converter, a transform or the sink rejected; empty if there is none.
- */
+   * Returns the last record that a converter, a transform or the sink rejected; empty if there is
+   * none.
+   */
   String lastRecord(Origin origin) {
     return records.getOrDefault(origin, "");
   }
 
-  /**
- * Returns the recent transient error of a connector or task, if any.
- */
+  /** Returns the recent transient error of a connector or task, if any. */
   Optional<String> recent(Origin origin) {
     return Optional.ofNullable(troubles.get(origin))
         .filter(trouble -> System.nanoTime() - trouble.atNanos < RECENT.toNanos())
         .map(Trouble::cause);
   }
 
-  /**
- * Clears the recent error once records flow again.
- */
+  /** Clears the recent error once records flow again. */
   void over(Origin origin) {
     troubles.remove(origin);
   }
 
-  /**
- * Discards the state of all pipelines except the given ones.
- */
+  /** Discards the state of all pipelines except the given ones. */
   void retain(Collection<String> pipelines) {
     records.keySet().removeIf(origin -> !pipelines.contains(origin.pipeline()));
     troubles.keySet().removeIf(origin -> !pipelines.contains(origin.pipeline()));

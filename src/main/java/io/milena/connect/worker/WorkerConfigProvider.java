@@ -8,7 +8,9 @@ import org.apache.kafka.common.config.ConfigData;
 import org.apache.kafka.common.config.provider.ConfigProvider;
 
 /**
- * Provides {@code ${worker:bootstrap.servers}} and the worker's authentication settings to connectors that create their own clients, so that the worker's password is not stored in their configuration.
+ * Provides {@code ${worker:bootstrap.servers}} and the worker's authentication settings to
+ * connectors that create their own clients, so that the worker's password is not stored in their
+ * configuration.
  */
 public final class WorkerConfigProvider implements ConfigProvider {
 

@@ -40,8 +40,9 @@ final class WorkerLogs {
   private static final int OLD_FILES = 2;
 
   /**
- * The logging context for threads that a task starts, as Debezium does. Connect sets the context only on its own threads.
- */
+   * The logging context for threads that a task starts, as Debezium does. Connect sets the context
+   * only on its own threads.
+   */
   private static final ThreadLocal<String> INHERITED =
       new InheritableThreadLocal<>() {
         @Override
@@ -58,10 +59,11 @@ final class WorkerLogs {
       };
 
   /**
- * The connector or task that a thread works for.
- * @param pipeline the pipeline name, or empty for the worker itself
- * @param task the task number, or {@link #CONNECTOR} for the connector
- */
+   * The connector or task that a thread works for.
+   *
+   * @param pipeline the pipeline name, or empty for the worker itself
+   * @param task the task number, or {@link #CONNECTOR} for the connector
+   */
   record Origin(String pipeline, int task) {
 
     static final int CONNECTOR = -1;
@@ -81,9 +83,7 @@ final class WorkerLogs {
 
   private WorkerLogs() {}
 
-  /**
- * Configures logging, and attaches {@code troubles} as an additional appender.
- */
+  /** Configures logging, and attaches {@code troubles} as an additional appender. */
   static void open(WorkerDirectory directory, Troubles troubles, boolean isDebug) {
     INHERITED.set("");
     LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
@@ -111,9 +111,7 @@ final class WorkerLogs {
     }
   }
 
-  /**
- * Routes this thread's log messages to a pipeline's log until the result is closed.
- */
+  /** Routes this thread's log messages to a pipeline's log until the result is closed. */
   static LoggingContext of(String pipeline) {
     return LoggingContext.forConnector(pipeline);
   }

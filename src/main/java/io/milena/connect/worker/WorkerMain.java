@@ -37,7 +37,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The entry point of a worker. Its only argument is the worker directory, to which {@code connect start} has written the settings.
+ * The entry point of a worker. Its only argument is the worker directory, to which {@code connect
+ * start} has written the settings.
  */
 public final class WorkerMain {
 
@@ -46,9 +47,7 @@ public final class WorkerMain {
   private static final int EXIT_FAILURE = 1;
   private static final int EXIT_USAGE = 2;
 
-  /**
- * The PID file. It is never closed, because its lock shows that this process is alive.
- */
+  /** The PID file. It is never closed, because its lock shows that this process is alive. */
   private static @Nullable FileChannel pid;
 
   private WorkerMain() {}

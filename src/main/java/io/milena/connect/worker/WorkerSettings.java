@@ -17,7 +17,8 @@ import org.apache.kafka.common.config.provider.FileConfigProvider;
 import org.apache.kafka.connect.json.JsonConverter;
 
 /**
- * Builds a worker's configuration: the given settings, applied over defaults that work on any cluster.
+ * Builds a worker's configuration: the given settings, applied over defaults that work on any
+ * cluster.
  */
 final class WorkerSettings {
 
@@ -26,9 +27,10 @@ final class WorkerSettings {
   private WorkerSettings() {}
 
   /**
- * Returns the complete configuration.
- * @throws ConfigException if the REST port would bypass the cluster's authentication
- */
+   * Returns the complete configuration.
+   *
+   * @throws ConfigException if the REST port would bypass the cluster's authentication
+   */
   static Map<String, String> of(Map<String, String> given, WorkerDirectory directory) {
     Map<String, String> all = new TreeMap<>();
     all.put("listeners", "http://127.0.0.1:8083");
@@ -108,7 +110,8 @@ final class WorkerSettings {
     if (hasPassword
         && !all.getOrDefault("connect.protocol", "sessioned").equalsIgnoreCase("sessioned")) {
       throw new ConfigException(
-          "remove connect.protocol: workers sign their requests to each other only with the default, 'sessioned'");
+          "remove connect.protocol: workers sign their requests to each other only with the"
+              + " default, 'sessioned'");
     }
   }
 
@@ -120,18 +123,14 @@ final class WorkerSettings {
     return Boolean.parseBoolean(settings.get(WorkerDirectory.STANDALONE));
   }
 
-  /**
- * Returns the names of the settings with which clients authenticate.
- */
+  /** Returns the names of the settings with which clients authenticate. */
   static Set<String> login(Map<String, String> settings) {
     return settings.keySet().stream()
         .filter(setting -> setting.matches("(security|sasl|ssl)\\..*"))
         .collect(Collectors.toSet());
   }
 
-  /**
- * Returns the settings that a Kafka client needs.
- */
+  /** Returns the settings that a Kafka client needs. */
   static Map<String, Object> client(Map<String, String> settings) {
     Map<String, Object> client = new HashMap<>(settings);
     client.keySet().retainAll(login(settings));

@@ -35,9 +35,7 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * A worker's access to the two topics for its reports and requests.
- */
+/** A worker's access to the two topics for its reports and requests. */
 final class WorkerTopics {
 
   private static final Logger LOG = LoggerFactory.getLogger(WorkerTopics.class);
@@ -48,9 +46,7 @@ final class WorkerTopics {
   private final KafkaProducer<byte[], byte[]> producer;
   private final KafkaConsumer<byte[], byte[]> consumer;
 
-  /**
- * Creates the topics if they do not exist.
- */
+  /** Creates the topics if they do not exist. */
   WorkerTopics(WorkerGroup group, Admin admin, Map<String, Object> client)
       throws InterruptedException, ExecutionException {
     this.group = group;
@@ -89,9 +85,7 @@ final class WorkerTopics {
         new KafkaConsumer<>(settings, new ByteArrayDeserializer(), new ByteArrayDeserializer());
   }
 
-  /**
- * Returns the workers that are already running, and starts receiving requests.
- */
+  /** Returns the workers that are already running, and starts receiving requests. */
   Overview join() {
     Overview others = Overview.read(consumer, group);
     consumer.assign(List.of(group.requests(), group.reports()));
@@ -139,9 +133,7 @@ final class WorkerTopics {
         });
   }
 
-  /**
- * Closes the producer, waiting briefly for pending records to be sent.
- */
+  /** Closes the producer, waiting briefly for pending records to be sent. */
   void close() {
     producer.close(WorkerReport.INTERVAL);
   }

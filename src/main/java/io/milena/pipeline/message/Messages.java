@@ -15,7 +15,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serializes worker messages as JSON. Unknown fields are ignored, so that later releases can add fields.
+ * Serializes worker messages as JSON. Unknown fields are ignored, so that later releases can add
+ * fields.
  */
 public final class Messages {
 
@@ -30,23 +31,20 @@ public final class Messages {
 
   private Messages() {}
 
-  /**
- * Returns a message, or part of one, as the JSON that is shown to scripts.
- */
+  /** Returns a message, or part of one, as the JSON that is shown to scripts. */
   public static JsonNode tree(Object message) {
     return JSON.valueToTree(message);
   }
 
-  /**
- * Serializes a message as a record value.
- */
+  /** Serializes a message as a record value. */
   public static byte[] bytes(Object message) {
     return tree(message).toString().getBytes(UTF_8);
   }
 
   /**
- * Deserializes a message. Returns empty if it is malformed, because any authorized client can write to the topic.
- */
+   * Deserializes a message. Returns empty if it is malformed, because any authorized client can
+   * write to the topic.
+   */
   public static <T> Optional<T> read(byte @Nullable [] value, Class<T> type) {
     try {
       return value == null ? Optional.empty() : Optional.ofNullable(JSON.readValue(value, type));

@@ -18,22 +18,21 @@ import org.apache.kafka.common.TopicPartition;
 
 /**
  * The status of a worker group, assembled from the workers' reports.
+ *
  * @param workers the latest report of each live worker, the most recent last
  */
 public record Overview(List<WorkerReport> workers) {
 
   /**
- * Builds an overview from the reports of the last {@link WorkerReport#LIFETIME}, in offset order.
- */
+   * Builds an overview from the reports of the last {@link WorkerReport#LIFETIME}, in offset order.
+   */
   public static Overview of(List<WorkerReport> reports) {
     SequencedMap<String, WorkerReport> last = new LinkedHashMap<>();
     reports.forEach(report -> last.putLast(report.worker(), report));
     return new Overview(last.values().stream().filter(report -> !report.leaving()).toList());
   }
 
-  /**
- * Reads the recent reports. The consumer is reassigned to the reports topic.
- */
+  /** Reads the recent reports. The consumer is reassigned to the reports topic. */
   public static Overview read(KafkaConsumer<byte[], byte[]> consumer, WorkerGroup group) {
     TopicPartition partition = group.reports();
     List<WorkerReport> reports = new ArrayList<>();
@@ -54,16 +53,12 @@ public record Overview(List<WorkerReport> workers) {
     return of(reports);
   }
 
-  /**
- * Returns whether the worker with the given ID is alive.
- */
+  /** Returns whether the worker with the given ID is alive. */
   public boolean has(String worker) {
     return workers.stream().anyMatch(report -> report.worker().equals(worker));
   }
 
-  /**
- * Returns the worker IDs and the pipelines as JSON for scripts.
- */
+  /** Returns the worker IDs and the pipelines as JSON for scripts. */
   public ObjectNode json() {
     ObjectNode json = JsonNodeFactory.instance.objectNode();
     json.set(
@@ -72,15 +67,17 @@ public record Overview(List<WorkerReport> workers) {
   }
 
   /**
- * Returns the worker to send a request to: the one that reported last, which is the most likely to be alive.
- */
+   * Returns the worker to send a request to: the one that reported last, which is the most likely
+   * to be alive.
+   */
   public Optional<String> workerToAsk() {
     return workers.isEmpty() ? Optional.empty() : Optional.of(workers.getLast().worker());
   }
 
   /**
- * Returns all pipelines sorted by name. The status of each connector and task comes from the worker that runs it.
- */
+   * Returns all pipelines sorted by name. The status of each connector and task comes from the
+   * worker that runs it.
+   */
   public List<PipelineStatus> pipelines() {
     Map<String, PipelineStatus> newest = new TreeMap<>();
     Map<String, Map<String, Part>> parts = new HashMap<>();
@@ -103,8 +100,9 @@ public record Overview(List<WorkerReport> workers) {
   }
 
   /**
- * Corrects a status that another worker reported. Connect continues to report the tasks of a dead worker as running.
- */
+   * Corrects a status that another worker reported. Connect continues to report the tasks of a dead
+   * worker as running.
+   */
   private Part hearsay(Part part) {
     return has(part.worker())
         ? part

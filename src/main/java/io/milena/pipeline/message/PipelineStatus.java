@@ -10,12 +10,14 @@ import java.util.TreeMap;
 
 /**
  * The status of a pipeline.
+ *
  * @param type "source" or "sink", or empty if unknown
  * @param connector the simple name of the connector class
  * @param topics the topics that it has read or written
  * @param deadLetterTopic the dead-letter topic, or empty if it has none
  * @param deadLetters the number of records in the dead-letter topic
- * @param skippedByWorker how many records {@code errors.tolerance=all} has skipped, including dead letters, by the worker that skipped them; absent in the reports of older workers
+ * @param skippedByWorker how many records {@code errors.tolerance=all} has skipped, including dead
+ *     letters, by the worker that skipped them; absent in the reports of older workers
  * @param remark additional information; may be empty
  * @param parts the connector and its tasks
  */
@@ -30,60 +32,45 @@ public record PipelineStatus(
     String remark,
     List<Part> parts) {
 
-  /**
- * The states, from best to worst. A pipeline has the state of its worst part.
- */
+  /** The states, from best to worst. A pipeline has the state of its worst part. */
   public enum State {
     RUNNING,
     PAUSED,
     STOPPED,
-    /**
- * Waiting to be assigned to a worker.
- */
+    /** Waiting to be assigned to a worker. */
     WAITING,
-    /**
- * Failed, and will be retried automatically.
- */
+    /** Failed, and will be retried automatically. */
     RETRYING,
-    /**
- * The pipeline's file has errors.
- */
+    /** The pipeline's file has errors. */
     REFUSED,
-    /**
- * Failed, and needs an operator to intervene.
- */
+    /** Failed, and needs an operator to intervene. */
     FAILED
   }
 
   /**
- * The status of a connector or task on one worker.
- * @param name "connector", "task N", or "file" for a rejected file
- * @param records the number of records since it started
- * @param rate the recent rate in records per second
- * @param cause a one-sentence description of its last error; may be empty
- */
+   * The status of a connector or task on one worker.
+   *
+   * @param name "connector", "task N", or "file" for a rejected file
+   * @param records the number of records since it started
+   * @param rate the recent rate in records per second
+   * @param cause a one-sentence description of its last error; may be empty
+   */
   public record Part(
       String name, String worker, State state, long records, double rate, String cause) {}
 
-  /**
- * Returns the state of the worst part.
- */
+  /** Returns the state of the worst part. */
   @JsonProperty
   public State state() {
     return parts.stream().map(Part::state).max(Comparator.naturalOrder()).orElse(State.WAITING);
   }
 
-  /**
- * Returns the total rate of all tasks, in records per second.
- */
+  /** Returns the total rate of all tasks, in records per second. */
   @JsonProperty
   public double rate() {
     return parts.stream().mapToDouble(Part::rate).sum();
   }
 
-  /**
- * Returns the total number of records of all tasks, each counted since it started.
- */
+  /** Returns the total number of records of all tasks, each counted since it started. */
   @JsonProperty
   public long records() {
     return parts.stream().mapToLong(Part::records).sum();
@@ -95,9 +82,7 @@ public record PipelineStatus(
     return skippedByWorker.values().stream().mapToLong(Long::longValue).sum();
   }
 
-  /**
- * Returns the error of the worst part that has one, or else the remark.
- */
+  /** Returns the error of the worst part that has one, or else the remark. */
   @JsonProperty
   public String cause() {
     return parts.stream()
@@ -107,9 +92,7 @@ public record PipelineStatus(
         .orElse(remark);
   }
 
-  /**
- * Returns a copy with the given parts.
- */
+  /** Returns a copy with the given parts. */
   public PipelineStatus with(List<Part> others) {
     return new PipelineStatus(
         name,

@@ -8,9 +8,7 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.TimeoutException;
 
-/**
- * Reads a range of existing records from a partition.
- */
+/** Reads a range of existing records from a partition. */
 public final class Ranges {
 
   private static final Duration POLL = Duration.ofMillis(100);
@@ -19,9 +17,11 @@ public final class Ranges {
   private Ranges() {}
 
   /**
- * Passes the records from {@code start} (inclusive) to {@code end} (exclusive) to an action. The consumer is reassigned to the partition.
- * @throws TimeoutException if there is no progress for 15 seconds
- */
+   * Passes the records from {@code start} (inclusive) to {@code end} (exclusive) to an action. The
+   * consumer is reassigned to the partition.
+   *
+   * @throws TimeoutException if there is no progress for 15 seconds
+   */
   public static void read(
       KafkaConsumer<byte[], byte[]> consumer,
       TopicPartition partition,

@@ -25,9 +25,7 @@ final class AvroToJson implements AvroLogicalType.Input {
 
   private static final JsonFactory JSON = new JsonFactory();
 
-  /**
- * The length of a byte's JSON escape sequence, in characters.
- */
+  /** The length of a byte's JSON escape sequence, in characters. */
   private static final int ESCAPED = 6;
 
   private final BinaryDecoder in;
@@ -63,7 +61,8 @@ final class AvroToJson implements AvroLogicalType.Input {
         value(schema);
       }
       if (!in.isEnd()) {
-        throw new InvalidPayloadException(in.remainingBytes() + " unexpected bytes follow the end of the payload");
+        throw new InvalidPayloadException(
+            in.remainingBytes() + " unexpected bytes follow the end of the payload");
       }
     } catch (IOException
         | AvroRuntimeException

@@ -1,30 +1,27 @@
 package io.milena.schema.payload;
 
 /**
- * Limits the cost of reading or writing one key or value. The cost is roughly the decoded size in bytes. Without a limit, a few bytes could declare a billion empty records.
+ * Limits the cost of reading or writing one key or value. The cost is roughly the decoded size in
+ * bytes. Without a limit, a few bytes could declare a billion empty records.
  */
 final class Budget {
 
-  /**
- * The same limit as in the Protobuf library.
- */
+  /** The same limit as in the Protobuf library. */
   private static final int DEPTH_MAX = 100;
 
   private static final long BASE = 256 * 1024;
   private static final long PER_BYTE = 1024;
   private static final long MAX = 32 * 1024 * 1024;
 
-  /**
- * The minimum cost of a value.
- */
+  /** The minimum cost of a value. */
   static final int VALUE = 8;
 
   private long left;
   private int depth;
 
   /**
- * @param size the size of the input, in bytes
- */
+   * @param size the size of the input, in bytes
+   */
   Budget(int size) {
     left = Math.min(MAX, BASE + PER_BYTE * size);
   }
@@ -36,13 +33,12 @@ final class Budget {
     }
   }
 
-  /**
- * Records the start of a nested record, list or map.
- */
+  /** Records the start of a nested record, list or map. */
   void enter() {
     if (++depth > DEPTH_MAX) {
       left = -1;
-      throw new InvalidPayloadException("the payload is nested more than " + DEPTH_MAX + " levels deep");
+      throw new InvalidPayloadException(
+          "the payload is nested more than " + DEPTH_MAX + " levels deep");
     }
   }
 
@@ -50,9 +46,7 @@ final class Budget {
     depth--;
   }
 
-  /**
- * Returns whether the budget is exhausted, so that trying alternatives is pointless.
- */
+  /** Returns whether the budget is exhausted, so that trying alternatives is pointless. */
   boolean isSpent() {
     return left < 0;
   }

@@ -9,14 +9,17 @@ import io.milena.schema.type.ParsedSchema;
 import io.milena.schema.type.ProtobufSchema;
 
 /**
- * Reads and writes the payloads of one schema or, for Protobuf, of one message type. A payload that does not match the schema causes an {@link InvalidPayloadException}. Implementations are thread-safe.
+ * Reads and writes the payloads of one schema or, for Protobuf, of one message type. A payload that
+ * does not match the schema causes an {@link InvalidPayloadException}. Implementations are
+ * thread-safe.
  */
 public sealed interface Codec permits AvroCodec, JsonCodec, ProtobufCodec {
 
   /**
- * Returns the codec for a schema. For Protobuf, it is the codec of the first message in the file.
- * @param clock the clock for validation timeouts
- */
+   * Returns the codec for a schema. For Protobuf, it is the codec of the first message in the file.
+   *
+   * @param clock the clock for validation timeouts
+   */
   static Codec of(ParsedSchema schema, Clock clock) {
     try {
       return switch (schema) {
@@ -33,18 +36,18 @@ public sealed interface Codec permits AvroCodec, JsonCodec, ProtobufCodec {
   }
 
   /**
- * Returns the name that subject name strategies use: the full name of the record or message, or the title of a JSON Schema.
- */
+   * Returns the name that subject name strategies use: the full name of the record or message, or
+   * the title of a JSON Schema.
+   */
   String name();
 
   /**
- * Converts a payload to one line of JSON, using the mapping in the Avro or Protobuf specification.
- */
+   * Converts a payload to one line of JSON, using the mapping in the Avro or Protobuf
+   * specification.
+   */
   String toJson(byte[] payload);
 
-  /**
- * Converts JSON to a payload.
- */
+  /** Converts JSON to a payload. */
   byte[] fromJson(String json);
 
   /**
@@ -56,14 +59,13 @@ public sealed interface Codec permits AvroCodec, JsonCodec, ProtobufCodec {
     return this;
   }
 
-  /**
- * Validates a payload against the schema, and throws if it does not match.
- */
+  /** Validates a payload against the schema, and throws if it does not match. */
   void validate(byte[] payload);
 
   /**
- * Returns the codec for another message of the same Protobuf file, given its name with or without the package.
- */
+   * Returns the codec for another message of the same Protobuf file, given its name with or without
+   * the package.
+   */
   default Codec message(String name) {
     throw new InvalidPayloadException("only Protobuf schemas have messages to choose from");
   }

@@ -8,7 +8,10 @@ import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The schema identifier of a key or value in Confluent's wire format: the magic byte 0 and a 4-byte ID, or the magic byte 1 and a 16-byte GUID. For Protobuf, the message indexes follow. The identifier either precedes the payload or is in a record header.
+ * The schema identifier of a key or value in Confluent's wire format: the magic byte 0 and a 4-byte
+ * ID, or the magic byte 1 and a 16-byte GUID. For Protobuf, the message indexes follow. The
+ * identifier either precedes the payload or is in a record header.
+ *
  * @param id the schema ID in the default context, or -1 if there is a GUID
  * @param rest the bytes after the ID or GUID
  * @param apart the payload if the identifier is in a header, otherwise null
@@ -18,9 +21,7 @@ public record Envelope(int id, @Nullable UUID guid, ByteBuffer rest, @Nullable B
   private static final byte WITH_ID = 0;
   private static final byte WITH_GUID = 1;
 
-  /**
- * A payload and the codec that reads it.
- */
+  /** A payload and the codec that reads it. */
   public record Payload(Codec codec, ByteBuffer bytes) {
 
     /** See {@link Codec#toJson}. */
@@ -35,9 +36,10 @@ public record Envelope(int id, @Nullable UUID guid, ByteBuffer rest, @Nullable B
   }
 
   /**
- * Parses the envelope of a key or value. Returns empty if it has no schema identifier.
- * @param bytes the key or value; its position and limit are not changed
- */
+   * Parses the envelope of a key or value. Returns empty if it has no schema identifier.
+   *
+   * @param bytes the key or value; its position and limit are not changed
+   */
   public static Optional<Envelope> of(ByteBuffer bytes, Header[] headers, boolean isKey) {
     String name = header(isKey);
     for (int i = headers.length - 1; i >= 0; i--) {
@@ -48,9 +50,7 @@ public record Envelope(int id, @Nullable UUID guid, ByteBuffer rest, @Nullable B
     return read(bytes.slice(), null);
   }
 
-  /**
- * Returns the name of the header that may carry the schema identifier.
- */
+  /** Returns the name of the header that may carry the schema identifier. */
   public static String header(boolean isKey) {
     return isKey ? "__key_schema_id" : "__value_schema_id";
   }
@@ -67,16 +67,15 @@ public record Envelope(int id, @Nullable UUID guid, ByteBuffer rest, @Nullable B
   }
 
   /**
- * Encodes UTF-8 JSON as a key or value that is prefixed with its schema ID.
- * @throws InvalidPayloadException if the JSON does not match the schema
- */
+   * Encodes UTF-8 JSON as a key or value that is prefixed with its schema ID.
+   *
+   * @throws InvalidPayloadException if the JSON does not match the schema
+   */
   public static byte[] write(int id, Codec codec, ByteBuffer json) {
     return write(id, codec, JsonCodec.text(json.duplicate()));
   }
 
-  /**
- * Encodes a JSON string as a key or value that is prefixed with its schema ID.
- */
+  /** Encodes a JSON string as a key or value that is prefixed with its schema ID. */
   public static byte[] write(int id, Codec codec, String json) {
     return wrap(id, codec, codec.fromJson(json));
   }
@@ -93,19 +92,18 @@ public record Envelope(int id, @Nullable UUID guid, ByteBuffer rest, @Nullable B
   }
 
   /**
- * Returns the payload.
- * @param codec the codec of the schema that this envelope identifies
- * @throws InvalidPayloadException if the message indexes do not match a message of the schema
- */
+   * Returns the payload.
+   *
+   * @param codec the codec of the schema that this envelope identifies
+   * @throws InvalidPayloadException if the message indexes do not match a message of the schema
+   */
   public Payload open(Codec codec) {
     ByteBuffer in = rest.slice();
     Codec chosen = codec instanceof ProtobufCodec protobuf ? protobuf.at(in) : codec;
     return new Payload(chosen, apart == null ? in : apart);
   }
 
-  /**
- * Returns the ID or GUID as text for error messages.
- */
+  /** Returns the ID or GUID as text for error messages. */
   public String schema() {
     return guid == null ? Integer.toString(id) : guid.toString();
   }

@@ -1,15 +1,11 @@
 package io.milena.schema.payload;
 
-/**
- * Thrown when a key or value does not match its schema, or has no usable schema.
- */
+/** Thrown when a key or value does not match its schema, or has no usable schema. */
 public final class InvalidPayloadException extends RuntimeException {
 
   private static final long serialVersionUID = 1;
 
-  /**
- * Messages are truncated to this length, because libraries quote entire values.
- */
+  /** Messages are truncated to this length, because libraries quote entire values. */
   private static final int MESSAGE_MAX = 400;
 
   private final String reason;

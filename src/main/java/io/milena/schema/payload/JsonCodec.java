@@ -13,18 +13,15 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The codec for a JSON Schema. Payloads are converted to JSON without being validated against the schema.
+ * The codec for a JSON Schema. Payloads are converted to JSON without being validated against the
+ * schema.
  */
 record JsonCodec(String name, JsonValidator validator, Clock clock) implements Codec {
 
-  /**
- * The validation timeout. Nested alternatives take exponential time.
- */
+  /** The validation timeout. Nested alternatives take exponential time. */
   private static final long NANOS_MAX = TimeUnit.SECONDS.toNanos(5);
 
-  /**
- * The strings that Avro and Protobuf use for numbers that JSON cannot represent.
- */
+  /** The strings that Avro and Protobuf use for numbers that JSON cannot represent. */
   static final Set<String> NOT_FINITE = Set.of("NaN", "Infinity", "-Infinity");
 
   static JsonNode tree(String json) {

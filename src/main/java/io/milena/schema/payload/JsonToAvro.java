@@ -15,7 +15,10 @@ import org.apache.avro.util.internal.Accessor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Converts JSON to Avro's binary encoding. Besides Avro's JSON encoding, it accepts hand-written forms that the library's decoder rejects: unions without the branch name, and records that omit fields with defaults. In {@linkplain Codec#readable readable} JSON, logical types are converted too.
+ * Converts JSON to Avro's binary encoding. Besides Avro's JSON encoding, it accepts hand-written
+ * forms that the library's decoder rejects: unions without the branch name, and records that omit
+ * fields with defaults. In {@linkplain Codec#readable readable} JSON, logical types are converted
+ * too.
  */
 final class JsonToAvro {
 
@@ -56,9 +59,7 @@ final class JsonToAvro {
     }
   }
 
-  /**
- * Checks whether a value has the right type, without checking nested values.
- */
+  /** Checks whether a value has the right type, without checking nested values. */
   private static boolean fits(Schema schema, JsonNode value) {
     return switch (schema.getType()) {
       case NULL -> value.isNull();

@@ -18,13 +18,13 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks a message before the Protobuf library builds it. The library needs a hundred times the encoded size for empty messages, and treats a field of the wrong type as an unknown field. Field numbers that are not in the schema are accepted, as Protobuf requires.
+ * Checks a message before the Protobuf library builds it. The library needs a hundred times the
+ * encoded size for empty messages, and treats a field of the wrong type as an unknown field. Field
+ * numbers that are not in the schema are accepted, as Protobuf requires.
  */
 final class ProtobufCheck {
 
-  /**
- * The heap size of one of the library's message objects, in bytes.
- */
+  /** The heap size of one of the library's message objects, in bytes. */
   private static final int MESSAGE = 160;
 
   private static final int FIELD = 32;
@@ -37,8 +37,8 @@ final class ProtobufCheck {
   private final Budget budget;
 
   /**
- * @param size the size of the input, in bytes
- */
+   * @param size the size of the input, in bytes
+   */
   ProtobufCheck(TypeRegistry types, int size) {
     this.types = types;
     this.budget = new Budget(size);
@@ -127,8 +127,9 @@ final class ProtobufCheck {
   }
 
   /**
- * Checks the JSON form of a message. Numbers may be quoted there, in which case the JSON parser has not limited their size.
- */
+   * Checks the JSON form of a message. Numbers may be quoted there, in which case the JSON parser
+   * has not limited their size.
+   */
   void json(Descriptor type, JsonNode value) {
     budget.enter();
     budget.spend(MESSAGE + (long) Budget.VALUE * type.getFields().size());

@@ -20,6 +20,7 @@ import org.apache.kafka.common.utils.internals.ByteUtils;
 
 /**
  * The codec for a Protobuf message type.
+ *
  * @param types the types that an {@code Any} can hold: the messages of the file and of its imports
  * @param isReadable whether the JSON is that of {@link ReadableProtobuf}
  */
@@ -58,8 +59,9 @@ record ProtobufCodec(Descriptor type, TypeRegistry types, boolean isReadable) im
   }
 
   /**
- * Reads the message indexes and returns the codec of that message. They consist of a count and that many indexes, each into the previous message. A count of zero selects the first message.
- */
+   * Reads the message indexes and returns the codec of that message. They consist of a count and
+   * that many indexes, each into the previous message. A count of zero selects the first message.
+   */
   ProtobufCodec at(ByteBuffer in) {
     try {
       List<Descriptor> choices = type.getFile().getMessageTypes();
@@ -70,13 +72,12 @@ record ProtobufCodec(Descriptor type, TypeRegistry types, boolean isReadable) im
       }
       return new ProtobufCodec(chosen, types, isReadable);
     } catch (BufferUnderflowException | IllegalArgumentException | IndexOutOfBoundsException _) {
-      throw new InvalidPayloadException("the message indexes do not match any message of the schema");
+      throw new InvalidPayloadException(
+          "the message indexes do not match any message of the schema");
     }
   }
 
-  /**
- * Returns the message indexes that {@link #at} reads.
- */
+  /** Returns the message indexes that {@link #at} reads. */
   byte[] indexes() {
     List<Integer> path = new ArrayList<>();
     for (Descriptor each = type; each != null; each = each.getContainingType()) {

@@ -8,7 +8,8 @@ import org.apache.avro.util.internal.Accessor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Estimates the work of an Avro library call in advance, because the library has no limits. A chain of n records that each use the previous one twice costs it 2^n steps or messages.
+ * Estimates the work of an Avro library call in advance, because the library has no limits. A chain
+ * of n records that each use the previous one twice costs it 2^n steps or messages.
  */
 final class AvroEffort {
 
@@ -20,9 +21,7 @@ final class AvroEffort {
   private long steps;
   private long messages;
 
-  /**
- * Returns whether one more default value can be checked within the limit.
- */
+  /** Returns whether one more default value can be checked within the limit. */
   boolean allowsDefault(Schema schema, @Nullable JsonNode value) {
     if (++steps > STEPS_MAX || value == null) {
       return steps <= STEPS_MAX;
@@ -45,9 +44,7 @@ final class AvroEffort {
     };
   }
 
-  /**
- * Returns whether two schemas can be compared within the limits.
- */
+  /** Returns whether two schemas can be compared within the limits. */
   boolean allowsComparison(Schema reader, Schema writer) {
     var _ = messages(reader, writer);
     return !isSpent();
@@ -57,9 +54,7 @@ final class AvroEffort {
     return steps > STEPS_MAX || messages > MESSAGES_MAX;
   }
 
-  /**
- * Returns how many incompatibilities the library may retain for a pair of schemas.
- */
+  /** Returns how many incompatibilities the library may retain for a pair of schemas. */
   private long messages(Schema reader, Schema writer) {
     steps++;
     if (isSpent()) {

@@ -16,9 +16,7 @@ import org.apache.avro.NameValidator;
 import org.apache.avro.Schema;
 import org.apache.avro.util.internal.Accessor;
 
-/**
- * A parsed Avro schema.
- */
+/** A parsed Avro schema. */
 public record AvroSchema(Schema schema, String text) implements ParsedSchema {
 
   private static final int NAME_MAX = 500;
@@ -62,8 +60,9 @@ public record AvroSchema(Schema schema, String text) implements ParsedSchema {
   }
 
   /**
- * Returns the text after checking the length of its names. A namespace is written once, but Avro prefixes it to the name of every type in it.
- */
+   * Returns the text after checking the length of its names. A namespace is written once, but Avro
+   * prefixes it to the name of every type in it.
+   */
   private static String withShortNames(String text) throws InvalidSchemaException {
     try (JsonParser json = JSON.createParser(text)) {
       while (json.nextToken() != null) {

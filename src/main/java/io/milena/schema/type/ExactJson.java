@@ -11,7 +11,8 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import java.math.BigDecimal;
 
 /**
- * Parses untrusted JSON. Numbers keep their full precision, and input that would be expensive to store or to compute with is rejected.
+ * Parses untrusted JSON. Numbers keep their full precision, and input that would be expensive to
+ * store or to compute with is rejected.
  */
 public final class ExactJson {
 
@@ -20,9 +21,7 @@ public final class ExactJson {
 
   private static final int DEPTH_MAX = 500;
 
-  /**
- * A tree with this many tokens takes up to 25 MB.
- */
+  /** A tree with this many tokens takes up to 25 MB. */
   private static final int TOKENS_MAX = 500_000;
 
   private static final JsonMapper JSON =
@@ -41,9 +40,7 @@ public final class ExactJson {
 
   private ExactJson() {}
 
-  /**
- * Parses a text that consists of exactly one JSON value.
- */
+  /** Parses a text that consists of exactly one JSON value. */
   public static JsonNode read(String text) throws JsonProcessingException {
     try {
       JsonNode value = JSON.readValue(text, JsonNode.class);
@@ -54,9 +51,7 @@ public final class ExactJson {
     }
   }
 
-  /**
- * Returns the JSON with the fields of every object sorted by name.
- */
+  /** Returns the JSON with the fields of every object sorted by name. */
   static String sorted(String json) {
     try {
       return JSON.writer()
@@ -67,9 +62,7 @@ public final class ExactJson {
     }
   }
 
-  /**
- * Returns whether a text is a number that is cheap to compute with.
- */
+  /** Returns whether a text is a number that is cheap to compute with. */
   public static boolean isModestNumber(String text) {
     try {
       return text.length() <= StreamReadConstraints.DEFAULT_MAX_NUM_LEN

@@ -15,7 +15,8 @@ import java.util.Set;
 import java.util.function.Function;
 
 /**
- * A parsed JSON Schema of any draft. References are resolved within the schema and the schemas that it was registered with, and are never fetched.
+ * A parsed JSON Schema of any draft. References are resolved within the schema and the schemas that
+ * it was registered with, and are never fetched.
  */
 public record JsonSchema(JsonNode root, String text, List<JsonSchema.Document> referred)
     implements ParsedSchema {
@@ -23,16 +24,15 @@ public record JsonSchema(JsonNode root, String text, List<JsonSchema.Document> r
   private static final Set<String> TYPES =
       Set.of("string", "number", "integer", "object", "array", "boolean", "null");
 
-  /**
- * The keywords whose values are maps of schemas.
- */
+  /** The keywords whose values are maps of schemas. */
   private static final Set<String> MAPS =
       Set.of("properties", "patternProperties", "definitions", "$defs", "dependentSchemas");
 
   /**
- * A referenced schema.
- * @param name the name by which it is referenced
- */
+   * A referenced schema.
+   *
+   * @param name the name by which it is referenced
+   */
   public record Document(String name, JsonNode root) {}
 
   static JsonSchema parse(String text, List<Referred> referred, boolean isNew)
@@ -69,8 +69,9 @@ public record JsonSchema(JsonNode root, String text, List<JsonSchema.Document> r
   }
 
   /**
- * Returns an upper bound on the instructions that the schema's patterns compile to, which the length of its text does not indicate.
- */
+   * Returns an upper bound on the instructions that the schema's patterns compile to, which the
+   * length of its text does not indicate.
+   */
   public long patternInstructions() {
     return BoundedPatterns.sizeIn(root)
         + referred.stream().map(Document::root).mapToLong(BoundedPatterns::sizeIn).sum();
@@ -94,9 +95,7 @@ public record JsonSchema(JsonNode root, String text, List<JsonSchema.Document> r
     return CanonicalSchema.of(resources());
   }
 
-  /**
- * Validates the keywords that compatibility checks rely on.
- */
+  /** Validates the keywords that compatibility checks rely on. */
   private void check(JsonNode schema, String path) throws InvalidSchemaException {
     if (schema.isBoolean()) {
       return;

@@ -9,16 +9,15 @@ import java.util.concurrent.atomic.AtomicInteger;
 /** Checks JSON Schemas against the meta-schema of their draft. */
 final class MetaSchemas {
 
-  /**
- * Enough for a few thousand properties. Anything beyond that is not checked.
- */
+  /** Enough for a few thousand properties. Anything beyond that is not checked. */
   private static final int STEPS_MAX = 50_000;
 
   private MetaSchemas() {}
 
   /**
- * Validates a schema. One that declares no draft may conform to draft 7 or, as many do, to draft 4.
- */
+   * Validates a schema. One that declares no draft may conform to draft 7 or, as many do, to draft
+   * 4.
+   */
   static void check(JsonNode schema) throws InvalidSchemaException {
     Optional<Draft> named = Draft.declaredBy(schema);
     Optional<String> fault = fault(schema, named.orElse(Draft.V7));

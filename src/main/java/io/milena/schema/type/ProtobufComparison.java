@@ -109,9 +109,7 @@ final class ProtobufComparison {
     } catch (StackOverflowError _) {
       return List.of("the schemas are nested too deeply to be compared");
     }
-    return steps > STEPS_MAX
-        ? List.of("the schemas are too complex to compare")
-        : differences;
+    return steps > STEPS_MAX ? List.of("the schemas are too complex to compare") : differences;
   }
 
   private void differ(String difference) {
@@ -161,7 +159,8 @@ final class ProtobufComparison {
         || (isMessage
             && (isResolved != reader.messages.containsKey(read)
                 || !(isMap || written.equals(read))))) {
-      differ("%s: the type changed from %s to %s".formatted(field, describe(before), describe(now)));
+      differ(
+          "%s: the type changed from %s to %s".formatted(field, describe(before), describe(now)));
     } else if (isMap
         && !writer.isEntry(written)
         && !Set.of(1, 2).containsAll(writer.fields(written).keySet())) {

@@ -71,13 +71,14 @@ final class ProtobufDescriptorReader {
   }
 
   /**
- * @param declared the known custom options; other custom options are omitted
- */
+   * @param declared the known custom options; other custom options are omitted
+   */
   static String text(byte[] descriptor, ExtensionRegistry declared) throws InvalidSchemaException {
     try {
       FileDescriptorProto file = FileDescriptorProto.parseFrom(descriptor, declared);
       if (file.hasEdition() && !file.getSyntax().startsWith("proto")) {
-        throw new InvalidSchemaException("Protobuf editions are not supported: use proto2 or proto3");
+        throw new InvalidSchemaException(
+            "Protobuf editions are not supported: use proto2 or proto3");
       }
       if (file.hasName() || file.getMessageTypeCount() + file.getEnumTypeCount() > 0) {
         return new ProtobufDescriptorReader(file, false).file();
@@ -85,12 +86,11 @@ final class ProtobufDescriptorReader {
     } catch (InvalidProtocolBufferException _) {
       // Reported below.
     }
-    throw new InvalidSchemaException("the schema is neither Protobuf text nor a serialized descriptor");
+    throw new InvalidSchemaException(
+        "the schema is neither Protobuf text nor a serialized descriptor");
   }
 
-  /**
- * Prints a file with its imports sorted by name and its fields sorted by number.
- */
+  /** Prints a file with its imports sorted by name and its fields sorted by number. */
   static String sorted(FileDescriptorProto file) {
     return new ProtobufDescriptorReader(file, true).file();
   }

@@ -60,8 +60,8 @@ final class ProtobufDescriptorWriter {
   private boolean isComplete = true;
 
   /**
- * @param declared the known custom options; other custom options are omitted
- */
+   * @param declared the known custom options; other custom options are omitted
+   */
   ProtobufDescriptorWriter(ProtobufSchema schema, ExtensionRegistry declared) {
     this.schema = schema;
     this.declared = declared;
@@ -263,9 +263,7 @@ final class ProtobufDescriptorWriter {
     return "." + schema.resolve(type, scope).orElse(type.replaceFirst("^\\.", ""));
   }
 
-  /**
- * Converts a name to camel case: removes each underscore and capitalizes the letter after it.
- */
+  /** Converts a name to camel case: removes each underscore and capitalizes the letter after it. */
   static String jsonName(String name) {
     StringBuilder camel = new StringBuilder();
     for (int i = 0; i < name.length(); i++) {

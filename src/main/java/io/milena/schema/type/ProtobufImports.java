@@ -23,16 +23,15 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Links a Protobuf file with its imports, which are either registered references or files that are built into every client.
+ * Links a Protobuf file with its imports, which are either registered references or files that are
+ * built into every client.
  */
 final class ProtobufImports {
 
   private static final Pattern BUILT_IN =
       Pattern.compile("(google/protobuf|google/type|confluent|confluent/types?)/\\w+\\.proto");
 
-  /**
- * A cache of the parsed built-in files, bounded by the files on the class path.
- */
+  /** A cache of the parsed built-in files, bounded by the files on the class path. */
   private static final Map<String, ProtoFileElement> READ = new ConcurrentHashMap<>();
 
   private final ProtobufSchema root;
@@ -44,16 +43,12 @@ final class ProtobufImports {
     linked.put("google/protobuf/descriptor.proto", DescriptorProtos.getDescriptor());
   }
 
-  /**
- * Returns whether clients import the file without registering it.
- */
+  /** Returns whether clients import the file without registering it. */
   static boolean isBuiltIn(String name) {
     return BUILT_IN.matcher(name).matches();
   }
 
-  /**
- * Returns a built-in file, if it is on the class path.
- */
+  /** Returns a built-in file, if it is on the class path. */
   static Optional<ProtoFileElement> builtIn(String name) {
     // The Python and JavaScript clients name the directory "types".
     return isBuiltIn(name)
@@ -77,8 +72,8 @@ final class ProtobufImports {
   }
 
   /**
- * Returns the custom options declared by the file and its imports, as far as they can be linked.
- */
+   * Returns the custom options declared by the file and its imports, as far as they can be linked.
+   */
   ExtensionRegistry options() {
     List<FileDescriptor> files = new ArrayList<>();
     try {

@@ -11,17 +11,19 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * Converts options between the text of a Protobuf file and its descriptor, using Protobuf's text format.
+ * Converts options between the text of a Protobuf file and its descriptor, using Protobuf's text
+ * format.
  */
 final class ProtobufOptions {
 
   private ProtobufOptions() {}
 
   /**
- * Merges an option into the options of a descriptor.
- * @param scope the package of the file
- * @return false if the option is not declared or its value is invalid
- */
+   * Merges an option into the options of a descriptor.
+   *
+   * @param scope the package of the file
+   * @return false if the option is not declared or its value is invalid
+   */
   static boolean merge(
       OptionElement option, String scope, ExtensionRegistry declared, Message.Builder target) {
     String name =
@@ -60,9 +62,7 @@ final class ProtobufOptions {
     };
   }
 
-  /**
- * Returns the options of a descriptor, each as {@code name = value}.
- */
+  /** Returns the options of a descriptor, each as {@code name = value}. */
   static List<String> texts(Message options) {
     List<String> texts = new ArrayList<>();
     options

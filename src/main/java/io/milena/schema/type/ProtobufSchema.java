@@ -43,9 +43,7 @@ public record ProtobufSchema(
   /** The highest field number. The parser also reads the word {@code max} as this number. */
   static final int NUMBER_MAX = (1 << 29) - 1;
 
-  /**
- * Limits memory use: a package name is written once, but stored once for each type.
- */
+  /** Limits memory use: a package name is written once, but stored once for each type. */
   private static final int FULL_NAME_MAX = 500;
 
   private static final int TYPES_MAX = 20_000;
@@ -99,8 +97,9 @@ public record ProtobufSchema(
   }
 
   /**
- * Returns the source text. The Python and JavaScript clients send a Base64-encoded descriptor instead, which is converted.
- */
+   * Returns the source text. The Python and JavaScript clients send a Base64-encoded descriptor
+   * instead, which is converted.
+   */
   private static String source(String text, ExtensionRegistry declared)
       throws InvalidSchemaException {
     byte[] descriptor;
@@ -135,18 +134,14 @@ public record ProtobufSchema(
     }
   }
 
-  /**
- * Returns the names of the files that a file imports, with public imports last.
- */
+  /** Returns the names of the files that a file imports, with public imports last. */
   static List<String> imports(ProtoFileElement file) {
     return Stream.of(file.getImports(), file.getWeakImports(), file.getPublicImports())
         .flatMap(List::stream)
         .toList();
   }
 
-  /**
- * Parses a file that this file imports directly or transitively.
- */
+  /** Parses a file that this file imports directly or transitively. */
   ProtobufSchema imported(String source) throws InvalidSchemaException {
     return parse(source, List.of(), false).knowing(types);
   }
@@ -157,9 +152,7 @@ public record ProtobufSchema(
     return new ProtobufSchema(file, text, referred, imported, all);
   }
 
-  /**
- * Returns the linked descriptor, which the Protobuf library needs to read and write messages.
- */
+  /** Returns the linked descriptor, which the Protobuf library needs to read and write messages. */
   public FileDescriptor descriptor() throws InvalidSchemaException {
     return new ProtobufImports(this).link();
   }
@@ -194,9 +187,7 @@ public record ProtobufSchema(
     }
   }
 
-  /**
- * Returns the messages declared in this file, by full name.
- */
+  /** Returns the messages declared in this file, by full name. */
   Map<String, MessageElement> messages() {
     Map<String, TypeElement> own = new TreeMap<>();
     index(prefix(file), file.getTypes(), own);
@@ -209,9 +200,7 @@ public record ProtobufSchema(
     return messages;
   }
 
-  /**
- * Returns the fields of a message, including those in oneofs.
- */
+  /** Returns the fields of a message, including those in oneofs. */
   static List<FieldElement> fields(MessageElement message) {
     return Stream.concat(
             message.getFields().stream(),
@@ -220,17 +209,16 @@ public record ProtobufSchema(
   }
 
   /**
- * Resolves a type name to its full name.
- * @param scope the full name of the message that uses the type
- * @return empty if the type is neither declared nor imported
- */
+   * Resolves a type name to its full name.
+   *
+   * @param scope the full name of the message that uses the type
+   * @return empty if the type is neither declared nor imported
+   */
   Optional<String> resolve(String name, String scope) {
     return resolve(name, scope, types::containsKey);
   }
 
-  /**
- * Resolves any name by searching from the innermost scope outward.
- */
+  /** Resolves any name by searching from the innermost scope outward. */
   static Optional<String> resolve(String name, String scope, Predicate<String> isThere) {
     if (name.startsWith(".")) {
       return Optional.of(name.substring(1)).filter(isThere);
@@ -267,24 +255,23 @@ public record ProtobufSchema(
     for (FieldElement field : fields(message)) {
       if (!taken.add(field.getTag()) || !taken.add(field.getName())) {
         throw new InvalidSchemaException(
-            "%s has a duplicate field name or number: %s = %d".formatted(name, field.getName(), field.getTag()));
+            "%s has a duplicate field name or number: %s = %d"
+                .formatted(name, field.getName(), field.getTag()));
       }
       if (field.getTag() < 1 || field.getTag() > NUMBER_MAX) {
         throw new InvalidSchemaException(
-            "%s.%s has the invalid field number %d".formatted(name, field.getName(), field.getTag()));
+            "%s.%s has the invalid field number %d"
+                .formatted(name, field.getName(), field.getTag()));
       }
       if (ProtobufType.parts(field.getType()).stream()
           .anyMatch(each -> !ProtobufType.isScalar(each) && resolve(each, name).isEmpty())) {
         throw new InvalidSchemaException(
-            "%s.%s has the unknown type %s"
-                .formatted(name, field.getName(), field.getType()));
+            "%s.%s has the unknown type %s".formatted(name, field.getName(), field.getType()));
       }
     }
   }
 
-  /**
- * Returns the text in another format. The Python and JavaScript clients request a descriptor.
- */
+  /** Returns the text in another format. The Python and JavaScript clients request a descriptor. */
   @Override
   public String text(String format) {
     return switch (format) {
@@ -296,8 +283,9 @@ public record ProtobufSchema(
   }
 
   /**
- * Returns the text without extensions. Confluent's own options are retained, because its converters use them to recognize decimals and small integers.
- */
+   * Returns the text without extensions. Confluent's own options are retained, because its
+   * converters use them to recognize decimals and small integers.
+   */
   private String withoutExtensions() {
     try {
       ExtensionRegistry kept =
@@ -331,9 +319,7 @@ public record ProtobufSchema(
     return writer.isComplete() ? ProtobufDescriptorReader.sorted(descriptor) : text;
   }
 
-  /**
- * Returns the file without comments, followed by its references.
- */
+  /** Returns the file without comments, followed by its references. */
   @Override
   public String whole() {
     Stream<String> lines =

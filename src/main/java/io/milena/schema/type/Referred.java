@@ -2,6 +2,7 @@ package io.milena.schema.type;
 
 /**
  * A schema that another schema references.
+ *
  * @param name the name by which it is referenced
  */
 public record Referred(String name, String text) {}

@@ -98,10 +98,10 @@ class CodecTest {
     Codec codec = codec("AVRO", ORDER);
     refused(
         () -> codec.validate(hex("0202feffffff07")),
-        "claims 1073741823 bytes where 0 are left, at /note");
+        "invalid length 1073741823 with 0 bytes remaining, at /note");
     refused(() -> codec.validate(hex("02000002".repeat(10_000))), "nested more than");
-    refused(() -> codec.validate(hex("0200000000")), "1 bytes are left over");
-    refused(() -> codec.validate(hex("0208")), "choice 4");
+    refused(() -> codec.validate(hex("0200000000")), "1 unexpected bytes");
+    refused(() -> codec.validate(hex("0208")), "index 4");
     Codec nulls = codec("AVRO", "{\"type\":\"array\",\"items\":\"null\"}");
     refused(() -> nulls.toJson(hex("feffffff0700")), "too large");
   }

@@ -204,7 +204,7 @@ class JsonSchemaTest {
   void whatIsReferredToComesFromReferencesAndNeverFromElsewhere() throws Exception {
     String text = "{\"properties\":{\"a\":{\"$ref\":\"http://127.0.0.1:1/a.json\"}}}";
     assertThatThrownBy(() -> ParsedSchema.of("JSON", text, List.of(), true))
-        .hasMessageContaining("nothing is fetched");
+        .hasMessageContaining("remote references are not fetched");
     List<Referred> referred =
         List.of(new Referred("http://127.0.0.1:1/a.json", "{\"type\":\"integer\"}"));
     ParsedSchema schema = ParsedSchema.of("JSON", text, referred, true);
@@ -226,13 +226,13 @@ class JsonSchemaTest {
       quoteCharacter = '`',
       textBlock =
           """
-          {'type':'strng'}              | there is no type
+          {'type':'strng'}              | unknown type
           {'properties':{'a':3}}        | #/properties/a
           {'pattern':1}                 | #/pattern
           {'items':{'required':'a'}}    | $.items
           {'$schema':'https://json-schema.org/draft/2020-12/schema','not':{'items':[{}]}} | $.not.items
-          [1]                           | neither an object nor
-          {'type'                       | no JSON
+          [1]                           | must be an object or
+          {'type'                       | invalid JSON
           """)
   void whatIsNoSchemaIsRefused(String text, String why) {
     assertThatThrownBy(() -> parse(text)).hasMessageContaining(why);

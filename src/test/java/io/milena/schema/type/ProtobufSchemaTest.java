@@ -80,8 +80,8 @@ class ProtobufSchemaTest {
       quoteCharacter = '`',
       textBlock =
           """
-          message A { B b = 1; }                    | shop.A.b is of the type B
-          message A { int32 a = 1; int32 b = 1; }   | shop.A has two fields
+          message A { B b = 1; }                    | shop.A.b has the unknown type B
+          message A { int32 a = 1; int32 b = 1; }   | shop.A has a duplicate field
           message A { } message A { int32 a = 1; }  | already defined
           message A {                               | schema.proto
           import "b.proto";                         | not among the references
@@ -173,7 +173,7 @@ class ProtobufSchemaTest {
     ParsedSchema again = parse(schema.text("serialized"));
     assertThat(again.whole()).isEqualTo(schema.whole());
     assertThat(again.text("serialized")).isEqualTo(schema.text("serialized"));
-    assertThatThrownBy(() -> parse("AAAA")).hasMessageContaining("neither text nor a descriptor");
+    assertThatThrownBy(() -> parse("AAAA")).hasMessageContaining("nor a serialized descriptor");
   }
 
   @Test

@@ -173,17 +173,17 @@ class ProduceValidationTest {
                   value(999, 0),
                   value(own, 8)))
           .containsExactly(
-              "1 the value names no schema: write it with a serializer that uses the schema"
+              "1 the value has no schema ID: write it with a serializer that uses the schema"
                   + " registry",
-              "2 the value names schema "
+              "2 the value refers to schema "
                   + other
                   + ", which is not registered under the subject orders-value",
-              "4 the value names schema 999, which is not registered");
+              "4 the value refers to schema 999, which is not registered");
     }
     set("orders", PAYLOADS, true);
     assertThat(faults("orders", CompressionType.NONE, value(own, 2), value(own, 8)))
         .containsExactly(
-            "1 the value does not go with schema " + own + ": it has choice 4 where there are 2");
+            "1 the value does not match schema " + own + ": index 4 is out of range for 2 choices");
     assertThat(
             produce("orders", MemoryRecords.withRecords(Compression.NONE, value(own, 0)))
                 .baseOffset())
