@@ -90,7 +90,7 @@ public record Newcomer(Uuid token, Set<Uuid> group) {
     }
     if (group.size() == 1) {
       return "that is only this node: list the other nodes too, or bootstrap a single-node cluster"
-                 + " with --join none";
+          + " with --join none";
     }
     if (group.isEmpty()) {
       return "some of these addresses lead to the same node: list each node once";
