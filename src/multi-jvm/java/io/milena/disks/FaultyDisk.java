@@ -100,6 +100,11 @@ final class FaultyDisk {
     inject(Operation.WRITE, "/" + OUTPUT, 0);
   }
 
+  /** Blocks flushes of transaction indexes until {@link #repair}. */
+  void blockTransactionIndexFlushes() throws IOException {
+    inject(Operation.FLUSH, ".txnindex", 0);
+  }
+
   private void inject(Operation operation, String pathPart, int errno) throws IOException {
     Files.writeString(hits, "");
     String rule = operation.name().toLowerCase(Locale.ROOT) + " " + errno + " " + pathPart;

@@ -23,7 +23,11 @@ import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.Producer;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -139,6 +143,25 @@ class SlowDiskIT {
 
     assertServedWhileBlocked(disk, healthy::roundTrip, List.of(first, second));
     assertThat(slow.receive(1).get()).containsExactly("first");
+  }
+
+  @Test
+  void anAbortOnAnFsyncTopicFlushesTheTransactionIndexOfTheActiveSegment() throws Exception {
+    start();
+    topic("durable", 1, Map.of("durability", "fsync"));
+    Producer<String, String> producer =
+        closeLater(
+            new KafkaProducer<>(
+                Map.of("bootstrap.servers", node.bootstrap(), "transactional.id", "aborting"),
+                new StringSerializer(),
+                new StringSerializer()));
+    producer.initTransactions();
+    producer.beginTransaction();
+    producer.send(new ProducerRecord<>("durable", "aborted")).get();
+
+    disk.blockTransactionIndexFlushes();
+    producer.abortTransaction();
+    disk.awaitHits(1);
   }
 
   @Test

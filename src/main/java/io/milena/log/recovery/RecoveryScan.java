@@ -96,6 +96,7 @@ public final class RecoveryScan {
         segment.trimFile();
       }
       segment.seal();
+      segment.flushTransactions(); // The scan has rewritten entries below the recovery point.
     }
     return epochs;
   }

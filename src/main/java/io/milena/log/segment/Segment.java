@@ -534,12 +534,27 @@ public final class Segment {
       throw ForceFailedException.of(file(), e);
     }
     checkInPlace();
+    flushTransactions();
     if (withIndexes) {
-      TransactionIndex aborted = transactions;
+      writeIndexes(true);
+    }
+  }
+
+  /**
+   * Syncs the transaction index. Recovery does not rebuild it below the recovery point, and a lost
+   * entry would expose aborted records, so it is flushed with the records even in the active
+   * segment.
+   */
+  public void flushTransactions() throws IOException {
+    TransactionIndex aborted = transactions;
+    try {
       if (aborted != null) {
         aborted.flush();
       }
-      writeIndexes(true);
+    } catch (IOException e) {
+      if (!isDisposed) {
+        throw ForceFailedException.of(path(LogFiles.TRANSACTION_INDEX), e);
+      }
     }
   }
 

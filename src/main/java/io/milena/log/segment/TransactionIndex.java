@@ -13,6 +13,7 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,6 +46,11 @@ public final class TransactionIndex implements Closeable {
   private volatile int entryCount;
   private long lastEntryOffset = -1;
   private boolean damaged;
+
+  /** The number of changes to the file, and how many of them are known to be on disk. */
+  private final AtomicLong changes = new AtomicLong();
+
+  private volatile long flushedChanges;
 
   private TransactionIndex(Path file) {
     this.file = file;
@@ -128,6 +134,7 @@ public final class TransactionIndex implements Closeable {
     lastEntryOffset = entry.lastOffset();
     int published = (int) (position / ENTRY_BYTES);
     entryCount = published;
+    changes.incrementAndGet();
   }
 
   /**
@@ -195,6 +202,7 @@ public final class TransactionIndex implements Closeable {
       kept++;
     }
     cutTo(kept);
+    changes.incrementAndGet();
   }
 
   private void cutTo(int entries) throws IOException {
@@ -206,10 +214,13 @@ public final class TransactionIndex implements Closeable {
     lastEntryOffset = all.isEmpty() ? -1 : all.getLast().lastOffset();
   }
 
-  /** Syncs the appended entries to disk. */
+  /** Syncs the file if it has changed since the last flush. */
   public void flush() throws IOException {
-    if (channel != null) {
-      channel.force(true);
+    long changed = changes.get();
+    RestingFile current = channel;
+    if (current != null && changed != flushedChanges) {
+      current.force(true);
+      flushedChanges = changed;
     }
   }
 
