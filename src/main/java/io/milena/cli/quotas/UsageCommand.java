@@ -25,7 +25,7 @@ import picocli.CommandLine.Mixin;
     sortOptions = false,
     description = {
       "Show the 100 clients per node with the highest recent quota utilization.",
-      "Clients above 100% are throttled."
+      "Clients above 100%% are throttled."
     },
     footerHeading = "%nExamples:%n",
     footer = {"  bin/milena quotas usage"})
