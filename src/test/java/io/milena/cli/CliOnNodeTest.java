@@ -194,6 +194,14 @@ class CliOnNodeTest {
   }
 
   @Test
+  void consumeWithAnIdleTimeoutWaitsForRecordsAndThenExits() {
+    assertThat(run("topics create idle")).isEqualTo(ExitCode.OK);
+    long startNanos = System.nanoTime();
+    assertThat(run("consume idle --idle-timeout 1s --format ")).isEqualTo(ExitCode.OK);
+    assertThat(System.nanoTime() - startNanos).isGreaterThanOrEqualTo(1_000_000_000L);
+  }
+
+  @Test
   void bytesOfAnArgumentThatAreNoTextAreNotSentAsQuestionMarks() {
     assertThat(run("produce known --key caf\ufffd LINES")).isEqualTo(ExitCode.USAGE);
     assertThat(err.toString()).contains("keyBase64");

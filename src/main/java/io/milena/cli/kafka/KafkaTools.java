@@ -208,10 +208,10 @@ public final class KafkaTools {
     command.addAll(List.of("consume", required("topic")));
     String offset = value("offset").orElse("latest");
     command.addAll(List.of("--offset", flag("from-beginning") ? "earliest" : offset));
-    // With a timeout the tool must exit on its own, as consume does without --follow.
-    if (value("timeout-ms").isEmpty()) {
-      command.add("--follow");
-    }
+    value("timeout-ms")
+        .ifPresentOrElse(
+            ms -> command.addAll(List.of("--idle-timeout", ms + "ms")),
+            () -> command.add("--follow"));
     option("group", "--group");
     option("count", "--count");
     option("partition", "--partition");

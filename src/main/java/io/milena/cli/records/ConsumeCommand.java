@@ -2,6 +2,7 @@ package io.milena.cli.records;
 
 import io.milena.cli.CliException;
 import io.milena.cli.Connection;
+import io.milena.cli.DurationConverter;
 import io.milena.cli.ExitCode;
 import io.milena.cli.Failures;
 import io.milena.cli.Output;
@@ -15,6 +16,7 @@ import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -141,6 +143,13 @@ public final class ConsumeCommand implements Callable<Integer> {
       description = "Keep reading new records until interrupted.")
   private boolean isFollowing;
 
+  @Option(
+      names = "--idle-timeout",
+      paramLabel = "DURATION",
+      converter = DurationConverter.class,
+      description = "Like --follow, but exit when no record has arrived for this long.")
+  private @Nullable Duration idleTimeout;
+
   @Option(names = "--tail", description = "Short for --offset latest --follow.")
   private boolean isTail;
 
@@ -238,7 +247,8 @@ public final class ConsumeCommand implements Callable<Integer> {
               output::warning,
               uncommitted,
               count,
-              isFollowing || isTail);
+              isFollowing || isTail || idleTimeout != null,
+              idleTimeout);
       long printed = group == null ? loop.read(topic, partitions, start) : loop.readInGroup(topic);
       if (printed == 0 && !output.isJson()) {
         output.remark(

@@ -22,6 +22,7 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.WakeupException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads and prints records until it reaches the end offsets or the record limit, or is interrupted.
@@ -47,6 +48,7 @@ final class ConsumeLoop {
   private final UncommittedRecordCheck uncommitted;
   private final long countMax;
   private final boolean isFollowing;
+  private final @Nullable Duration idleTimeout;
   private final Map<TopicPartition, OffsetAndMetadata> printed = new HashMap<>();
   private long count;
   private long lastRecordNanos = System.nanoTime();
@@ -62,7 +64,8 @@ final class ConsumeLoop {
       Consumer<String> warnings,
       UncommittedRecordCheck uncommitted,
       long countMax,
-      boolean isFollowing) {
+      boolean isFollowing,
+      @Nullable Duration idleTimeout) {
     this.consumer = consumer;
     this.connection = connection;
     this.timeout = connection.timeout();
@@ -72,6 +75,7 @@ final class ConsumeLoop {
     this.uncommitted = uncommitted;
     this.countMax = countMax;
     this.isFollowing = isFollowing;
+    this.idleTimeout = idleTimeout;
   }
 
   /**
@@ -98,7 +102,8 @@ final class ConsumeLoop {
       ReadPlan.checkHeld(at, starts, ends).forEach(warnings);
     }
     start.resolve(starts, ends, found).forEach(consumer::seek);
-    while (count < countMax && (isFollowing || !ReadPlan.isAtEnd(consumer, ends, timeout))) {
+    lastRecordNanos = System.nanoTime();
+    while (wantsMore() && (isFollowing || !ReadPlan.isAtEnd(consumer, ends, timeout))) {
       poll(topic);
     }
     return count;
@@ -138,7 +143,7 @@ final class ConsumeLoop {
     boolean isAssigned = false;
     long deadline = System.nanoTime() + timeout.toNanos();
     try {
-      while (count < countMax
+      while (wantsMore()
           && (isFollowing || !isAssigned || !ReadPlan.isAtEnd(consumer, ends, timeout))) {
         poll(topic);
         commit();
@@ -155,6 +160,11 @@ final class ConsumeLoop {
       throw e;
     }
     return count;
+  }
+
+  private boolean wantsMore() {
+    return count < countMax
+        && (idleTimeout == null || System.nanoTime() - lastRecordNanos < idleTimeout.toNanos());
   }
 
   private void poll(String topic) throws IOException {

@@ -37,7 +37,7 @@ class KafkaToolsTest {
       kafka-console-producer --broker-list b:1 --topic t --property parse.key=true --property key.separator=:
           produce t --quiet --key-separator : --bootstrap b:1
       kafka-console-consumer --topic t --from-beginning --max-messages 5 --timeout-ms 1000
-          consume t --offset earliest --count 5
+          consume t --offset earliest --idle-timeout 1000ms --count 5
       kafka-console-consumer --topic t --group g --formatter-property print.key=true
           consume t --offset latest --follow --group g --key-separator \\t
       kafka-consumer-groups --list
