@@ -301,6 +301,10 @@ final class LogAppender {
 
   private void rollAt(long baseOffset, long nowMs) throws IOException {
     log.snapshots.take(log.producers, false);
+    if (log.recoveryPoint >= log.logEndOffset) {
+      // Recovery will not scan this segment, so it must not find index files from an earlier run.
+      log.segments.active().deleteIndexFiles();
+    }
     Segment next = Segment.create(log.directory, baseOffset, nowMs);
     log.directoryChanges++;
     log.segments.roll(next);

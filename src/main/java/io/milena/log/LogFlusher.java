@@ -14,7 +14,13 @@ final class LogFlusher {
     long offset = Math.min(upToOffset, log.logEndOffset);
     List<Segment> behind = new ArrayList<>();
     if (offset > log.recoveryPoint) {
-      for (int i = log.view.floor(log.recoveryPoint); i < log.segments.count(); i++) {
+      // A segment that ends at the recovery point may have been flushed before it was sealed, and
+      // then its indexes are not written yet.
+      int first = log.view.floor(log.recoveryPoint);
+      if (first > 0 && log.segments.get(first - 1).hasUnwrittenIndexes()) {
+        first--;
+      }
+      for (int i = first; i < log.segments.count(); i++) {
         Segment segment = log.segments.get(i);
         if (segment.baseOffset() < offset) {
           behind.add(segment);

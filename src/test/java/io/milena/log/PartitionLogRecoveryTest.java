@@ -78,6 +78,30 @@ class PartitionLogRecoveryTest {
   }
 
   @Test
+  void segmentThatIsRolledAfterAFlushKeepsNoOutdatedTimeIndex() throws Exception {
+    long dayMs = 86_400_000;
+    long laterMs = NOW_MS + 6 * dayMs; // Only the first record exceeds the retention of 7 days.
+    Path directory = root.resolve("rolled");
+    PartitionLog first = open(directory, 0, false).log();
+    first.appendAsLeader(
+        LogFixtures.batch(NOW_MS - 2 * dayMs, 1, 10), 0, AppendOrigin.CLIENT, NOW_MS);
+    first.close();
+    PartitionLog second = open(directory, 1, true).log();
+    second.appendAsLeader(LogFixtures.batch(NOW_MS, 1, 10), 0, AppendOrigin.CLIENT, NOW_MS);
+    second.flush(2);
+    second.roll(NOW_MS);
+
+    PartitionLog crashedAtRoll = open(copy(directory, "at-roll"), 2, false).log();
+    assertThat(crashedAtRoll.enforceRetention(laterMs, 2)).as("deleted segments").isZero();
+
+    second.appendAsLeader(LogFixtures.batch(NOW_MS, 1, 10), 0, AppendOrigin.CLIENT, NOW_MS);
+    second.flush(3);
+    assertThat(LogFiles.file(directory, 0, LogFiles.TIME_INDEX)).exists();
+    PartitionLog crashedLater = open(copy(directory, "later"), 3, false).log();
+    assertThat(crashedLater.enforceRetention(laterMs, 3)).as("deleted segments").isZero();
+  }
+
+  @Test
   void segmentThatOverlapsItsPredecessorIsQuarantined() throws Exception {
     Path copy = copy(original, "t-0");
     Path overlapping = LogFiles.file(copy, 1, LogFiles.LOG);

@@ -62,7 +62,7 @@ public final class Segment {
   private long createdMs;
 
   // Guarded by this:
-  private boolean indexesDirty;
+  private volatile boolean indexesDirty;
   private boolean toldOfDamage;
 
   /** The number of times the index files were written, which invalidates cached indexes. */
@@ -575,6 +575,18 @@ public final class Segment {
         timeIndex = null;
       }
     }
+  }
+
+  /** Returns whether the index files are out of date. */
+  public boolean hasUnwrittenIndexes() {
+    return indexesDirty;
+  }
+
+  /** Deletes the active segment's offset and time index files, until a flush writes them again. */
+  public synchronized void deleteIndexFiles() throws IOException {
+    indexesDirty = true;
+    Files.deleteIfExists(path(LogFiles.OFFSET_INDEX));
+    Files.deleteIfExists(path(LogFiles.TIME_INDEX));
   }
 
   /** Writes the indexes and closes the file. */
