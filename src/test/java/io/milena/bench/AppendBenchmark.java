@@ -19,7 +19,9 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
-/** A leader's append, from validation to the page cache; a new log each second. */
+/**
+ * Measures an append on the leader, from validation to the page cache. Uses a new log each second.
+ */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
@@ -30,7 +32,10 @@ public class AppendBenchmark {
 
   private static final long NOW_MS = 1_790_000_000_000L;
 
-  /** Values of one batch: one of 100 bytes or 1 KiB, or a producer's default batch of 16 KiB. */
+  /**
+   * The record count and value size of a batch: one value of 100 bytes or 1 KiB, or a producer's
+   * default batch of 16 KiB.
+   */
   @Param({"1x100", "1x1024", "16x1000", "160x100"})
   public String records;
 

@@ -6,14 +6,14 @@ import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 
-/** Batches such as a producer sends. */
+/** Builds record batches like those that a producer sends. */
 final class BenchmarkBatches {
 
   private BenchmarkBatches() {}
 
   /**
-   * One batch of records without keys whose values are text that lz4 shrinks by about a quarter, in
-   * a direct buffer as the network gives it.
+   * Returns a batch of records without keys, in a direct buffer as if read from the network. The
+   * values are text that lz4 shrinks by about a quarter.
    */
   static MemoryRecords batch(Compression compression, int records, int valueBytes, long nowMs) {
     Random random = new Random(valueBytes);

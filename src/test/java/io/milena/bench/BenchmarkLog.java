@@ -31,7 +31,7 @@ record BenchmarkLog(PartitionLog log, Path parent) {
     return new BenchmarkLog(log, parent);
   }
 
-  /** Appends a batch, which may have been appended before: its base offset is made 0 again. */
+  /** Appends a batch after resetting its base offset to 0, so that the batch can be reused. */
   AppendOutcome append(MemoryRecords batch, long nowMs) {
     batch.buffer().putLong(0, 0L);
     AppendOutcome outcome = log.appendAsLeader(batch, 0, AppendOrigin.CLIENT, nowMs);

@@ -24,8 +24,8 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * One message to an actor and its answer: on the replica dispatcher from a carrier thread, as a
- * network loop does it, and on Akka's default dispatcher from a thread that waits.
+ * Measures a round trip to an actor in two ways: on the replica dispatcher from a carrier thread,
+ * as a network loop does, and on Akka's default dispatcher from a blocking thread.
  */
 @State(Scope.Benchmark)
 @BenchmarkMode(Mode.AverageTime)
@@ -40,7 +40,7 @@ import org.openjdk.jmh.annotations.Warmup;
     })
 public class CarrierBenchmark {
 
-  /** Makes JMH's own threads carriers. */
+  /** An executor that runs JMH's workers on carrier threads. */
   public static final class CarrierThreads extends ThreadPoolExecutor {
     public CarrierThreads(int threads, String prefix) {
       super(

@@ -21,9 +21,9 @@ import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
 
 /**
- * What the metadata of a large cluster costs: the image that every node holds, and what the leader
- * of the metadata group does with it. {@code bench/jmh --main LargeClusterMetadata [PARTITIONS]
- * [NODES]}.
+ * Measures the cost of a large cluster's metadata: the image that every node holds, and the work
+ * that the leader of the metadata quorum does on it. Run it with {@code bench/jmh --main
+ * LargeClusterMetadata [PARTITIONS] [NODES]}.
  */
 public final class LargeClusterMetadata {
 
@@ -112,7 +112,7 @@ public final class LargeClusterMetadata {
     return image;
   }
 
-  /** The one of some runs that took least. */
+  /** Runs the work several times and reports the fastest run. */
   private static <T> T measure(String what, Supplier<T> work) {
     double best = Double.MAX_VALUE;
     T result = work.get();
@@ -133,7 +133,7 @@ public final class LargeClusterMetadata {
     System.out.printf(Locale.ROOT, "%s: %.2f ms%n", what, millis);
   }
 
-  /** Others may use the machine too. */
+  /** Returns the thread's CPU time, which does not depend on other load on the machine. */
   private static long cpuNanos() {
     return ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
   }

@@ -56,8 +56,8 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * A produce request from its bytes to the bytes of its answer, without network and log: header,
- * body, handler, response.
+ * Measures a produce request from the request bytes to the response bytes (header, body, handler
+ * and response), without the network and the log.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
@@ -181,7 +181,7 @@ public class ProduceBenchmark {
     public void subscribe(MetadataListener listener) {}
   }
 
-  /** Every partition of the topic is this replica, and every append has been done already. */
+  /** A stub replica that serves every partition of the topic and completes appends immediately. */
   private static final class OneReplica implements ReplicaDirectory, Replica {
     private final CompletableFuture<AppendOutcome> appended =
         CompletableFuture.completedFuture(new AppendOutcome.Appended(1, 1, -1));

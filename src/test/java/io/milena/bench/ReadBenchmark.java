@@ -19,7 +19,7 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
-/** Finding where a fetch begins and ends, in a log of 320 MB; nothing is copied. */
+/** Measures locating the start and end of a fetch in a log of 320 MB. No data is copied. */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
@@ -52,13 +52,13 @@ public class ReadBenchmark {
     log.delete();
   }
 
-  /** A consumer that begins anywhere. */
+  /** Simulates a consumer that fetches from arbitrary offsets. */
   @Benchmark
   public FileRegion anywhere() throws IOException {
     return view.read(random.nextLong(view.logEndOffset()), FETCH_BYTES, view.logEndOffset(), true);
   }
 
-  /** A consumer that goes on where it was: about 64 batches further each time. */
+  /** Simulates a sequential consumer that advances by about 64 batches per fetch. */
   @Benchmark
   public FileRegion onwards() throws IOException {
     next = (next + 1024) % view.logEndOffset();

@@ -29,7 +29,7 @@ class CarrierThreadTest {
   }
 
   @Test
-  void aTaskThatFailsDoesNotKeepTheThreadFromCarryingOthers() throws Exception {
+  void failedTaskDoesNotPreventThreadFromRunningOthers() throws Exception {
     List<String> order = new ArrayList<>();
     runOnCarrier(() -> {
       try {

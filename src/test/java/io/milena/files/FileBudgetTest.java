@@ -10,7 +10,7 @@ class FileBudgetTest {
 
   @ParameterizedTest
   @ValueSource(ints = {64, 256, 1_024, 4_096, 20_000, 1_073_741_816, Integer.MAX_VALUE})
-  void connectionsLeaveFilesToLogsAndToWhatMustGoOn(int limit) {
+  void connectionsLeaveFileDescriptorsForLogsAndEssentialWork(int limit) {
     FileBudget budget = new FileBudget(limit);
     int setAside = Math.min(FileBudget.SET_ASIDE, limit / 2);
     assertThat(budget.logFilesMax()).as("without connections").isEqualTo(limit - setAside);
@@ -27,7 +27,7 @@ class FileBudgetTest {
   }
 
   @Test
-  void limitIsReadAsLinuxShowsIt() {
+  void parsesLimitInLinuxFormat() {
     String limits =
         """
         Limit                     Soft Limit           Hard Limit           Units

@@ -24,7 +24,9 @@ class OpenFilesTest {
 
   @TempDir Path directory;
 
-  /** What the operating system has open, as it refuses more than it allows. */
+  /**
+   * The channels that the simulated operating system has opened. It rejects opens above its limit.
+   */
   private final List<FileChannel> opened = new ArrayList<>();
 
   private int allowed = Integer.MAX_VALUE;
@@ -73,7 +75,7 @@ class OpenFilesTest {
   }
 
   @Test
-  void noMoreAreOpenThanAllowed() throws Exception {
+  void openFilesDoNotExceedLimit() throws Exception {
     OpenFiles files = new OpenFiles(() -> 20);
     List<RestingFile> all = new ArrayList<>();
     for (int i = 0; i < 200; i++) {
@@ -90,7 +92,7 @@ class OpenFilesTest {
   }
 
   @Test
-  void whatIsUsedAgainAndAgainStaysOpen() throws Exception {
+  void frequentlyUsedFileStaysOpen() throws Exception {
     OpenFiles files = new OpenFiles(() -> 40);
     RestingFile busy = file(files, "busy");
     write(busy, "text");
@@ -103,7 +105,7 @@ class OpenFilesTest {
   }
 
   @Test
-  void fileIsNeverClosedUnderItsUser() throws Exception {
+  void fileIsNeverClosedWhileInUse() throws Exception {
     OpenFiles files = new OpenFiles(() -> 1);
     RestingFile file = file(files, "sent");
     RestingFile other = file(files, "other");
@@ -137,7 +139,7 @@ class OpenFilesTest {
   }
 
   @Test
-  void readerThatComesWhileTheFileGetsAnotherNameFindsIt() throws Exception {
+  void readerFindsFileDuringRename() throws Exception {
     OpenFiles files = new OpenFiles(() -> 100);
     Path[] path = {directory.resolve("before")};
     Files.writeString(path[0], "text");
@@ -157,7 +159,7 @@ class OpenFilesTest {
   }
 
   @Test
-  void whereOthersHaveTakenTheirShareFilesOfLogsMakeRoom() throws Exception {
+  void closesLogFilesWhenDescriptorsAreExhaustedByOthers() throws Exception {
     OpenFiles files = new OpenFiles(() -> 100);
     allowed = 3;
     for (int i = 0; i < 10; i++) {
@@ -185,7 +187,7 @@ class OpenFilesTest {
   }
 
   @Test
-  void readerThatIsInterruptedClosesTheFileForNobodyElse() throws Exception {
+  void interruptedReaderDoesNotCloseFileForOtherReaders() throws Exception {
     OpenFiles files = new OpenFiles(() -> 100);
     RestingFile file = file(files, "interrupted");
     write(file, "text");

@@ -26,21 +26,21 @@ class ShortageTest {
     "Input/output error, ",
     "Read-only file system, ",
   })
-  void whatTheOperatingSystemSaysIsUnderstood(String reason, Shortage expected) {
+  void recognizesOperatingSystemErrorMessages(String reason, Shortage expected) {
     assertThat(Shortage.of(new IOException(reason))).isEqualTo(expected);
     assertThat(Shortage.of(new FileSystemException("/data/t-0/000.log", null, reason)))
         .isEqualTo(expected);
   }
 
   @Test
-  void otherFailuresAreNoShortage() {
+  void otherFailuresAreNotResourceShortages() {
     assertThat(Shortage.of(new IOException())).isNull();
     assertThat(Shortage.of(new NoSuchFileException("/data/t-0"))).isNull();
   }
 
   @Test
   @EnabledOnOs(OS.LINUX)
-  void fullDeviceIsOne() {
+  void fullDeviceIsAResourceShortage() {
     IOException failure =
         catchThrowableOfType(
             IOException.class, () -> Files.write(Path.of("/dev/full"), new byte[8]));

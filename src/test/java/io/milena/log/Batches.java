@@ -89,7 +89,7 @@ public final class Batches {
     }
   }
 
-  /** A batch of so many records without keys, at timestamp 0. */
+  /** Returns a batch of {@code count} records without keys, at timestamp 0. */
   public MemoryRecords ofCount(int count) {
     SimpleRecord[] records = new SimpleRecord[count];
     for (int i = 0; i < count; i++) {

@@ -7,7 +7,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a node says of its logs when it comes back. */
+/** Tests whether a restarted node reports that its logs may have lost data. */
 class BootIdTest {
 
   @TempDir Path path;
@@ -28,14 +28,14 @@ class BootIdTest {
   }
 
   @Test
-  void aKilledProcessLosesNothingAndACrashedMachineMay() {
+  void machineCrashMayLoseDataButProcessKillDoesNot() {
     use(Optional.of("monday"), false);
     assertThat(mayHaveLostRecords(Optional.of("monday"))).isFalse();
     assertThat(mayHaveLostRecords(Optional.of("tuesday"))).isTrue();
   }
 
   @Test
-  void logsThatWereClosedHaveLostNothingWhateverHappenedSince() {
+  void cleanlyClosedLogsNeverReportDataLoss() {
     use(Optional.of("monday"), true);
     assertThat(mayHaveLostRecords(Optional.of("tuesday"))).isFalse();
     assertThat(mayHaveLostRecords(Optional.empty())).isFalse();
@@ -44,7 +44,7 @@ class BootIdTest {
   }
 
   @Test
-  void whereLivesOfTheMachineCannotBeToldApartTheWorstIsTaken() {
+  void assumesDataLossIfBootIdIsUnavailable() {
     assertThat(mayHaveLostRecords(Optional.of("monday"))).as("never used").isTrue();
     use(Optional.empty(), false);
     assertThat(mayHaveLostRecords(Optional.empty())).isTrue();
@@ -52,7 +52,7 @@ class BootIdTest {
   }
 
   @Test
-  void thisMachineHasOneLifeAtATime() {
+  void bootIdOfThisMachineIsStable() {
     assertThat(BootId.current()).isEqualTo(BootId.current());
   }
 }

@@ -28,7 +28,9 @@ import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.record.internal.RecordBatch;
 import org.jspecify.annotations.Nullable;
 
-/** A log for compaction tests: segment files written directly, and what they should mean. */
+/**
+ * A log for compaction tests that writes segment files directly and tracks their expected contents.
+ */
 public final class CompactionLog {
 
   /** A record as read back: the key may be empty in control records only. */
@@ -135,7 +137,10 @@ public final class CompactionLog {
     return files;
   }
 
-  /** All batches of a directory in order, checked: sound, in their segment, offsets ascending. */
+  /**
+   * Returns all batches of a directory in order. Asserts that each is valid and in the right
+   * segment, and that offsets ascend.
+   */
   public static List<RecordBatch> batches(Path directory) throws IOException {
     List<RecordBatch> batches = new ArrayList<>();
     long nextOffset = 0;
@@ -191,7 +196,7 @@ public final class CompactionLog {
     return records;
   }
 
-  /** The newest value of each key, without deleted keys and aborted records. */
+  /** Returns the newest value of each key, excluding deleted keys and aborted records. */
   public static Map<String, String> table(List<Stored> records, Set<Long> aborted) {
     Map<String, String> table = new TreeMap<>();
     for (Stored record : records) {

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** An index that lies is not believed: every record is found all the same. */
+/** Tests that every record is found even if an index is corrupt. */
 class DamagedIndexTest {
 
   private static final LogConfig CONFIG =
@@ -49,7 +49,7 @@ class DamagedIndexTest {
   }
 
   @Test
-  void everyRecordIsFoundThoughIndexesHoldRandomBytes() throws Exception {
+  void findsEveryRecordWhenIndexesHoldRandomBytes() throws Exception {
     Random random = new Random(1);
     for (int round = 0; round < 10; round++) {
       for (Path index : indexes()) {
@@ -62,7 +62,7 @@ class DamagedIndexTest {
   }
 
   @Test
-  void everyRecordIsFoundThoughABitIsFlipped() throws Exception {
+  void findsEveryRecordWhenAnIndexBitIsFlipped() throws Exception {
     Random random = new Random(2);
     for (int round = 0; round < 60; round++) {
       List<Path> all = indexes();
@@ -76,9 +76,9 @@ class DamagedIndexTest {
     }
   }
 
-  /** Closed at the recovery point, so that only the indexes are a reason to read the segment. */
+  /** The log ends at its recovery point, so only the indexes can cause a scan of the segment. */
   @Test
-  void aStartAfterACrashBuildsTheIndexOfItsLastSegmentAnew() throws Exception {
+  void rebuildsIndexOfLastSegmentAfterCrash() throws Exception {
     Path index =
         indexes().stream().filter(file -> file.toString().endsWith(".index")).toList().getLast();
     byte[] sound = Files.readAllBytes(index);
@@ -91,7 +91,9 @@ class DamagedIndexTest {
 
   private void assertEverythingIsFound(String what) throws Exception {
     PartitionLog log = open();
-    for (long offset = endOffset - 1; offset >= 0; offset -= 7) { // backwards: nothing is hinted
+    for (long offset = endOffset - 1;
+        offset >= 0;
+        offset -= 7) { // backwards, so no read hint applies
       byte[] found = LogFixtures.bytes(log.view().read(offset, 1, endOffset, true));
       assertThat(found).as("%s, offset %d", what, offset).isEqualTo(batchOf(offset));
     }

@@ -39,7 +39,7 @@ class LogDirectoryTest {
   }
 
   @Test
-  void checkpointsAreKafkasText() throws Exception {
+  void checkpointsUseKafkasTextFormat() throws Exception {
     directory.writeHighWatermarks(Map.of(ORDERS, 4711L));
     assertThat(Files.readAllLines(path.resolve("replication-offset-checkpoint")))
         .isEqualTo(List.of("0", "1", "my-orders 12 4711"));
@@ -48,7 +48,7 @@ class LogDirectoryTest {
   }
 
   @Test
-  void damagedCheckpointIsNamed() throws Exception {
+  void reportsCorruptCheckpoint() throws Exception {
     Files.writeString(path.resolve("recovery-point-offset-checkpoint"), "0\n2\na 0 1\n");
     assertThatThrownBy(directory::recoveryPoints)
         .isInstanceOf(LogFailedException.class)
@@ -71,7 +71,7 @@ class LogDirectoryTest {
   }
 
   @Test
-  void aFullDiskKeepsNobodyFromTakingItIntoUse() throws Exception {
+  void opensOnAFullDisk() throws Exception {
     Optional<SmallDisk> mounted = SmallDisk.mount(path.resolve("disk"), "1m");
     assumeTrue(mounted.isPresent(), "mounting a file system is not allowed here");
     try (SmallDisk disk = mounted.get();
@@ -94,7 +94,7 @@ class LogDirectoryTest {
   }
 
   @Test
-  void knowsWhoseItIs() {
+  void recordsItsOwner() {
     assertThat(directory.meta()).isEmpty();
     var meta = new LogDirectory.Meta("cluster", 3, Uuid.randomUuid());
     directory.writeMeta(meta);
@@ -102,7 +102,7 @@ class LogDirectoryTest {
   }
 
   @Test
-  void isUsedByOneAtATime() {
+  void cannotBeOpenedTwiceConcurrently() {
     assertThatThrownBy(() -> LogDirectory.open(path))
         .isInstanceOf(LogFailedException.class)
         .hasMessageContaining("locked");

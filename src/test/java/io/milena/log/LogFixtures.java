@@ -14,12 +14,12 @@ import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 
-/** Record batches for tests, and their bytes back from a log. */
+/** Helpers that build record batches and read their bytes back from a log. */
 public final class LogFixtures {
 
   private LogFixtures() {}
 
-  /** One batch of so many records with values of so many bytes. */
+  /** Returns a batch with the given number of records and value size. */
   public static MemoryRecords batch(long timestampMs, int records, int valueBytes) {
     SimpleRecord[] all = new SimpleRecord[records];
     for (int i = 0; i < records; i++) {
@@ -47,7 +47,7 @@ public final class LogFixtures {
     return bytes;
   }
 
-  /** What a region would send. */
+  /** Returns the bytes that a region would send. */
   static byte[] bytes(FileRegion region) throws Exception {
     SegmentRegion segment = (SegmentRegion) region;
     if (segment.isEmpty()) {
@@ -58,7 +58,7 @@ public final class LogFixtures {
         .array();
   }
 
-  /** Every whole batch from an offset to a bound, read as consumers do: chunk by chunk. */
+  /** Reads every complete batch from an offset up to a bound, chunk by chunk as a consumer does. */
   public static List<byte[]> readAll(LogView view, long from, long bound, int maxBytes)
       throws Exception {
     List<byte[]> batches = new ArrayList<>();

@@ -21,7 +21,10 @@ import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Which topic a directory belongs to, also after a machine stopped before it was on disk. */
+/**
+ * Tests which topic a log directory belongs to, including after a crash before its topic id was
+ * flushed.
+ */
 class LogIdentityTest {
 
   private static final TopicPartition PARTITION = new TopicPartition("orders", 0);
@@ -31,7 +34,7 @@ class LogIdentityTest {
   @TempDir Path root;
 
   @Test
-  void aNewDirectoryNamesItsTopicAndNoOther() throws Exception {
+  void newDirectoryBelongsOnlyToItsTopic() throws Exception {
     open(ID, OpenState.UNKNOWN).close();
     assertThat(PartitionMetadataFile.read(directory())).contains(ID);
     assertThatThrownBy(() -> open(Uuid.randomUuid(), OpenState.UNKNOWN))
@@ -40,7 +43,7 @@ class LogIdentityTest {
   }
 
   @Test
-  void anEmptyLogWhoseTopicIdWasTornGetsItAgain() throws Exception {
+  void restoresTornTopicIdOfEmptyLog() throws Exception {
     open(ID, OpenState.UNKNOWN).close();
     tear();
     Uuid other = Uuid.randomUuid();
@@ -50,7 +53,7 @@ class LogIdentityTest {
   }
 
   @Test
-  void unflushedRecordsOfATopicThatNobodyKnowsArePutAsideAndNotAdopted() throws Exception {
+  void quarantinesUnflushedRecordsOfUnknownTopic() throws Exception {
     PartitionLog log = open(ID, OpenState.UNKNOWN);
     log.appendAsLeader(LogFixtures.batch(NOW_MS, 1, 10), 0, AppendOrigin.CLIENT, NOW_MS);
     byte[] records = Files.readAllBytes(logFile(directory()));
@@ -77,7 +80,7 @@ class LogIdentityTest {
   }
 
   @Test
-  void flushedRecordsAreLeftAloneUntilSomebodySaysWhoseTheyAre() throws Exception {
+  void leavesFlushedRecordsUntouchedUntilTopicIdIsProvided() throws Exception {
     PartitionLog log = open(ID, OpenState.UNKNOWN);
     log.appendAsLeader(LogFixtures.batch(NOW_MS, 1, 10), 0, AppendOrigin.CLIENT, NOW_MS);
     log.close();
@@ -92,7 +95,7 @@ class LogIdentityTest {
   }
 
   @Test
-  void oneFileOfGarbageHidesNoOtherLog() throws Exception {
+  void corruptFileDoesNotHideOtherLogs() throws Exception {
     open(ID, OpenState.UNKNOWN).close();
     Path other = Files.createDirectory(root.resolve("payments-3"));
     Files.write(

@@ -100,7 +100,7 @@ class LogMoveTest {
   }
 
   @Test
-  void theLogGoesOnInTheOtherDirectoryWithAllItKnows() throws Exception {
+  void movedLogKeepsItsStateInTheNewDirectory() throws Exception {
     MemoryRecords idempotent = Batches.batch().by(77, 0, 0).of(Batches.record(NOW_MS, "k", "v"));
     byte[] sent = Batches.copyOf(idempotent);
     append(idempotent);
@@ -130,7 +130,7 @@ class LogMoveTest {
     flush.run();
     log.completeFlush(flush);
     assertThat(LogFixtures.readAll(earlier, 1, earlier.logEndOffset(), 10_000))
-        .as("who began to read before goes on")
+        .as("an earlier reader can continue")
         .hasSize(before.size() - 2);
     assertThat(from.partitions()).isEmpty();
     left.getFirst().delete();
@@ -144,10 +144,10 @@ class LogMoveTest {
     assertThat(log.logEndOffset()).isEqualTo(end);
   }
 
-  /** Whatever happens to a log while it is copied, the copy is what the log is. */
+  /** The copy must match the log, however the log changes during the copy. */
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12})
-  void aLogThatIsChangedWhileItIsCopiedIsMovedAsItIs(long seed) throws Exception {
+  void moveIncludesChangesMadeDuringTheCopy(long seed) throws Exception {
     Random random = new Random(seed);
     append(random.nextInt(100));
     LogMove move = move();
@@ -180,7 +180,7 @@ class LogMoveTest {
   }
 
   @Test
-  void damageIsNotCopied() throws Exception {
+  void doesNotCopyCorruptData() throws Exception {
     append(40);
     Path first = LogFiles.file(log.directory(), 0, LogFiles.LOG);
     try (RandomAccessFile file = new RandomAccessFile(first.toFile(), "rw")) {
@@ -197,7 +197,7 @@ class LogMoveTest {
   }
 
   @Test
-  void aCopyThatCannotTakeItsPlaceLeavesTheLogWhereItIs() throws Exception {
+  void failedSwapLeavesLogInPlace() throws Exception {
     append(10);
     LogMove move = move();
     move.copy(CompactionPace.unlimited());
@@ -226,7 +226,7 @@ class LogMoveTest {
   }
 
   @Test
-  void theFresherOfTwoIsTheOneWithTheNewerEpochThenWithMore() {
+  void prefersCopyWithNewerEpochThenLongerLog() {
     append(10);
     PartitionLog other = openIn(to);
     other.appendAsLeader(LogFixtures.batch(NOW_MS, 3, 50), 2, AppendOrigin.CLIENT, NOW_MS);

@@ -25,7 +25,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Random operations on a log and on a plain list of batches; after each they must agree. */
+/**
+ * Applies random operations to a log and to a plain list of batches, and compares them after each.
+ */
 class PartitionLogModelTest {
 
   private static final TopicPartition PARTITION = new TopicPartition("orders", 3);
@@ -166,7 +168,7 @@ class PartitionLogModelTest {
     Optional<LogView.TimestampedOffset> first = Optional.empty();
     Optional<LogView.TimestampedOffset> newest = Optional.empty();
     for (byte[] batch : batches) {
-      // The largest timestamp is looked for in whole batches below the bound.
+      // The search for the largest timestamp covers only batches entirely below the bound.
       boolean whole = lastOffset(batch) < bound;
       for (Record record : MemoryRecords.readableRecords(ByteBuffer.wrap(batch)).records()) {
         var candidate =

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a log is after a crash: every whole batch, nothing else, and what it knew of producers. */
+/** Tests that recovery restores every complete batch, nothing else, and the producer state. */
 class PartitionLogRecoveryTest {
 
   private static final TopicPartition PARTITION = new TopicPartition("orders", 0);
@@ -116,9 +116,9 @@ class PartitionLogRecoveryTest {
         .hasSameBinaryContentAs(segmentFiles(original).getLast());
   }
 
-  /** Wherever it is, and whatever of the log was flushed, and whether or not it was closed. */
+  /** This holds for any bit position and recovery point, with or without a clean shutdown. */
   @Test
-  void aFlippedBitCostsItsBatchAtMost() throws Exception {
+  void flippedBitLosesAtMostItsBatch() throws Exception {
     long seed = Seeds.single();
     Random random = new Random(seed);
     long end = log.logEndOffset();
@@ -136,7 +136,7 @@ class PartitionLogRecoveryTest {
           damaged.equals(files.getLast())
               && start + batches.getLast().length == Files.size(damaged);
       if (isLast && inBatch < BatchLayout.LENGTH) {
-        continue; // Nothing follows from which its offset could be told.
+        continue; // No later batch exists from which to derive its offset.
       }
       String context = "seed %d, run %d: byte %d of %s".formatted(seed, i, position, damaged);
       Path copy = copy(original, "garbled");
@@ -148,7 +148,7 @@ class PartitionLogRecoveryTest {
 
       PartitionLog.Opened opened = open(copy, unflushed ? 0 : end, false);
       if (!unflushed && !damaged.equals(files.getLast())) {
-        opened.log().close(); // Only what may not have been flushed is read.
+        opened.log().close(); // Recovery scans only data that may be unflushed.
         opened = open(copy, 0, false);
       }
       assertThat(opened.log().logEndOffset()).as(context).isEqualTo(end);
@@ -170,7 +170,8 @@ class PartitionLogRecoveryTest {
   }
 
   /**
-   * Every batch but the one at a byte of the whole log; a reader of that one sees that it is bad.
+   * Asserts that the log holds every batch except the one at byte {@code lostAt} of the whole log,
+   * which a reader must see as corrupt.
    */
   private void assertHoldsAllBut(PartitionLog actual, int lostAt, String context) throws Exception {
     List<byte[]> read = LogFixtures.readAll(actual.view(), 0, actual.view().logEndOffset(), 700);
@@ -201,9 +202,11 @@ class PartitionLogRecoveryTest {
     actual.flush(actual.logEndOffset());
   }
 
-  /** Only headers are read then, and only of the end; what is wrong there is looked into. */
+  /**
+   * After a clean shutdown only the last batch headers are read. An error there triggers a scan.
+   */
   @Test
-  void damageThatShowsAfterACleanStopIsPassedOverToo() throws Exception {
+  void skipsCorruptionFoundAfterCleanShutdown() throws Exception {
     long end = log.logEndOffset();
     log.close();
     Path last = segmentFiles(original).getLast();
@@ -227,9 +230,9 @@ class PartitionLogRecoveryTest {
     }
   }
 
-  /** As where a disk has lost a sector: several batches, and no header tells where they end. */
+  /** Simulates a lost disk sector: several batches are gone, and no header shows where they end. */
   @Test
-  void whatFollowsALostSectorIsFoundAlsoBehindBatchesThatRecordsHold() throws Exception {
+  void findsBatchesAfterLostSectorDespiteBatchesEmbeddedInRecords() throws Exception {
     Path directory = root.resolve("nested");
     PartitionLog nested = open(directory, 0, false).log();
     MemoryRecords foreign = LogFixtures.batch(NOW_MS, 2, 10);
@@ -266,7 +269,7 @@ class PartitionLogRecoveryTest {
   }
 
   @Test
-  void producersGoOnBehindADamagedBatch() throws Exception {
+  void producersContinueAfterCorruptBatch() throws Exception {
     for (int sequence = 0; sequence < 6; sequence += 2) {
       log.appendAsLeader(idempotent(sequence), 9, AppendOrigin.CLIENT, NOW_MS);
     }
@@ -278,7 +281,7 @@ class PartitionLogRecoveryTest {
     Files.write(last, bytes);
     PartitionLog again = open(copy, end, false).log();
     assertThat(again.appendAsLeader(idempotent(4), 9, AppendOrigin.CLIENT, NOW_MS))
-        .as("sent again, as its answer was lost")
+        .as("resent because its response was lost")
         .isEqualTo(new AppendOutcome.Duplicate(end - 2, end - 1, -1));
     assertThat(again.appendAsLeader(idempotent(6), 9, AppendOrigin.CLIENT, NOW_MS))
         .isEqualTo(new AppendOutcome.Appended(end, end + 1, -1));
@@ -322,9 +325,9 @@ class PartitionLogRecoveryTest {
     assertHolds(opened.log(), Long.MAX_VALUE, "flushed");
   }
 
-  /** Whatever became of the other logs of its directory. */
+  /** This holds regardless of the state of the other logs in its directory. */
   @Test
-  void aLogThatWasClosedIsNotReadAfterACrash() throws Exception {
+  void cleanlyClosedLogIsNotScannedAfterCrash() throws Exception {
     long end = log.logEndOffset();
     log.close();
     PartitionLog.Opened opened = open(original, end, false);
@@ -333,7 +336,7 @@ class PartitionLogRecoveryTest {
   }
 
   @Test
-  void whatOneStartHasCheckedTheNextNeedNot() throws Exception {
+  void doesNotRescanDataVerifiedByPreviousStart() throws Exception {
     PartitionLog checked = open(original, 0, false).log();
     long end = checked.logEndOffset();
     checked.flush(end);
@@ -351,9 +354,9 @@ class PartitionLogRecoveryTest {
     assertHolds(checked, Long.MAX_VALUE, "after three crashes");
   }
 
-  /** The log was cut behind the check, so what the check left behind says nothing any more. */
+  /** The log was truncated after it was verified, so the recorded result is no longer valid. */
   @Test
-  void aCheckedEndThatWasCutOffIsNotTrusted() throws Exception {
+  void ignoresVerifiedEndAfterTruncation() throws Exception {
     PartitionLog checked = open(original, 0, false).log();
     long end = checked.logEndOffset();
     checked.flush(end);
@@ -370,7 +373,7 @@ class PartitionLogRecoveryTest {
   }
 
   @Test
-  void knowsProducersAndEpochsAgain() throws Exception {
+  void restoresProducerStateAndLeaderEpochs() throws Exception {
     MemoryRecords first = idempotent(0);
     AppendOutcome.Appended appended =
         (AppendOutcome.Appended) log.appendAsLeader(first, 9, AppendOrigin.CLIENT, NOW_MS);
@@ -398,7 +401,8 @@ class PartitionLogRecoveryTest {
   }
 
   /**
-   * The log has the batches that lie wholly below a count of bytes, can be appended to, verified.
+   * Asserts that the log holds the batches that lie entirely within the first {@code bytes} bytes,
+   * accepts appends and passes verification.
    */
   private void assertHolds(PartitionLog actual, long bytes, String context) throws Exception {
     List<byte[]> expected = new ArrayList<>();
@@ -423,9 +427,9 @@ class PartitionLogRecoveryTest {
     actual.delete();
   }
 
-  /** A crash of the machine may leave nothing useful of a file that was replaced just before. */
+  /** A machine crash can destroy the contents of a file that was replaced just before. */
   @Test
-  void leaderEpochsAreFoundInTheBatchesWhereTheirFileIsLost() throws Exception {
+  void rebuildsLeaderEpochsFromBatchesIfCheckpointIsLost() throws Exception {
     long end = log.logEndOffset();
     log.flush(end);
     for (String found : List.of("", "0\n4\n0 0\n", "\0\0\0\0")) {
@@ -438,9 +442,9 @@ class PartitionLogRecoveryTest {
     }
   }
 
-  /** A log is truncated on a full disk, too, which cannot note it then. */
+  /** A log can be truncated on a full disk, where the epoch checkpoint cannot be updated. */
   @Test
-  void leaderEpochsThatWereTruncatedAreNotBelieved() throws Exception {
+  void ignoresCheckpointedLeaderEpochsThatWereTruncated() throws Exception {
     CheckpointFile.writeEpochs(
         original.resolve(LogLoader.EPOCHS_FILE),
         new LeaderEpochHistory(
@@ -455,9 +459,9 @@ class PartitionLogRecoveryTest {
     }
   }
 
-  /** A client that got no answer before the first crash may get none before the second either. */
+  /** A client that got no response before the first crash may get none before the second either. */
   @Test
-  void batchesAreKnownAgainAfterSeveralCrashes() {
+  void detectsDuplicateBatchesAfterSeveralCrashes() {
     Path directory = root.resolve("producer");
     PartitionLog producing = open(directory, 0, false).log();
     List<byte[]> sent = new ArrayList<>();

@@ -99,7 +99,7 @@ class PartitionLogTest {
   }
 
   @Test
-  void producersAreForgottenWhenTheirTimeIsUpWhichMayBeChanged() {
+  void producersExpireAfterReconfigurableTimeout() {
     MemoryRecords batch = Batches.batch().by(7, 0, 0).of(Batches.record(NOW_MS, "k", "v"));
     byte[] sent = Batches.copyOf(batch);
     log.appendAsLeader(batch, 0, AppendOrigin.CLIENT, NOW_MS);
@@ -111,7 +111,7 @@ class PartitionLogTest {
   }
 
   @Test
-  void clientsAreNotSentADamagedBatchOfASealedSegment() throws Exception {
+  void clientsAreNotSentACorruptBatchOfASealedSegment() throws Exception {
     for (int i = 0; i < 12; i++) {
       append(0);
     }
@@ -121,7 +121,7 @@ class PartitionLogTest {
     int batchBytes = LogFixtures.batch(NOW_MS, 3, 50).sizeInBytes();
     flipBit(log.directory().resolve("00000000000000000000.log"), 2 * batchBytes - 1);
 
-    // It was sound when it was read first: now only who begins there is told.
+    // The batch was valid when first read, so now only a read that starts at it fails.
     assertThatThrownBy(() -> readSound(3)).isInstanceOf(DamagedRecordsException.class);
     log.close();
     log = open("leader", Map.of("segment.bytes", "1000"));
@@ -153,7 +153,7 @@ class PartitionLogTest {
         NOW_MS);
   }
 
-  /** A follower whose disk is full has to agree with the next leader all the same. */
+  /** A follower whose disk is full must still be able to truncate to match the next leader. */
   @Test
   void aLogIsTruncatedWhileItsDiskIsFull() throws Exception {
     Optional<SmallDisk> mounted = SmallDisk.mount(root.resolve("disk"), "1m");
@@ -173,7 +173,7 @@ class PartitionLogTest {
   }
 
   @Test
-  void theFirstBatchOfAProducerKeepsItsPlaceWhileTheDiskIsFull() throws Exception {
+  void firstBatchOfProducerKeepsItsOrderWhileDiskIsFull() throws Exception {
     Optional<SmallDisk> mounted = SmallDisk.mount(root.resolve("disk"), "1m");
     assumeTrue(mounted.isPresent(), "mounting a file system is not allowed here");
     try (SmallDisk disk = mounted.get()) {
@@ -182,7 +182,7 @@ class PartitionLogTest {
       disk.fill();
       assertThatThrownBy(
               () -> {
-                for (int i = 0; i < 100; i++) { // What is left of a block may take some.
+                for (int i = 0; i < 100; i++) { // Some may fit in the rest of a block.
                   append(0);
                 }
               })
@@ -212,7 +212,7 @@ class PartitionLogTest {
       append(i / 5);
     }
     while (follower.logEndOffset() < log.logEndOffset()) {
-      // Cut at any byte, as a fetch answer is.
+      // Cut off at an arbitrary byte, like a fetch response.
       FileRegion region = log.view().read(follower.logEndOffset(), 700, Long.MAX_VALUE, true);
       MemoryRecords records =
           MemoryRecords.readableRecords(ByteBuffer.wrap(LogFixtures.bytes(region)));
@@ -225,7 +225,7 @@ class PartitionLogTest {
   }
 
   @Test
-  void followerRefusesWhatItHasAndWhatIsDamaged() throws Exception {
+  void followerRejectsDuplicateAndCorruptBatches() throws Exception {
     append(0);
     byte[] bytes = LogFixtures.bytes(log.view().read(0, 10_000, Long.MAX_VALUE, true));
     PartitionLog follower = open("follower", Map.of());
@@ -243,7 +243,7 @@ class PartitionLogTest {
   }
 
   @Test
-  void readerOfAnOlderViewGoesOnUntilTheFilesExpire() throws Exception {
+  void olderViewStaysReadableUntilFilesExpire() throws Exception {
     for (int i = 0; i < 20; i++) {
       append(0);
     }
@@ -290,7 +290,7 @@ class PartitionLogTest {
   }
 
   @Test
-  void failedAppendLeavesTheLogAsItWasAndCanBeTriedAgain() throws Exception {
+  void failedAppendLeavesLogUnchangedAndCanBeRetried() throws Exception {
     append(0);
     for (int i = 0; log.view().sizeBytes() < 900 && i < 10; i++) {
       append(0);
@@ -314,7 +314,7 @@ class PartitionLogTest {
   }
 
   @Test
-  void abortedTransactionsAreFoundAndFoundAgain() throws Exception {
+  void findsAbortedTransactionsBeforeAndAfterReopening() throws Exception {
     SimpleRecord record = Batches.record(NOW_MS, "k", "v");
     for (int i = 0; i < 8; i++) {
       append(0);
@@ -340,7 +340,7 @@ class PartitionLogTest {
   }
 
   @Test
-  void compactedSegmentTakesThePlaceOfTheOriginals() throws Exception {
+  void compactedSegmentReplacesOriginals() throws Exception {
     for (int i = 0; i < 20; i++) {
       append(0);
     }
@@ -361,7 +361,7 @@ class PartitionLogTest {
   }
 
   @Test
-  void flushedInTheBackgroundWhileItRolls() {
+  void flushesInBackgroundWhileRolling() {
     append(0);
     PartitionLog.PendingFlush flush = log.prepareFlush(log.logEndOffset());
     while (log.compactionSources().size() < 2) {
@@ -383,11 +383,11 @@ class PartitionLogTest {
   }
 
   @Test
-  void aRemovedFileIsNoticedByTheAppendASecondLaterAndByEveryFlush() throws Exception {
+  void detectsRemovedFileOnAppendAfterOneSecondAndOnEveryFlush() throws Exception {
     appendAt(NOW_MS);
     Files.delete(segmentFile(0));
     assertThat(appendAt(NOW_MS + LogAppender.CHECK_INTERVAL_MS - 1))
-        .as("one look a second")
+        .as("one check per second")
         .isInstanceOf(AppendOutcome.Appended.class);
     assertThatThrownBy(() -> appendAt(NOW_MS + LogAppender.CHECK_INTERVAL_MS))
         .isInstanceOf(LogFailedException.class)
@@ -398,7 +398,7 @@ class PartitionLogTest {
   }
 
   @Test
-  void anotherFileInThePlaceOfTheOneInUseIsNoticed() throws Exception {
+  void detectsReplacedActiveFile() throws Exception {
     appendAt(NOW_MS);
     log.checkFiles();
     Path copy = root.resolve("copy");
@@ -410,7 +410,7 @@ class PartitionLogTest {
   }
 
   @Test
-  void aSealedSegmentOrTheWholeDirectoryThatIsGoneIsNoticed() throws Exception {
+  void detectsRemovedSealedSegmentOrDirectory() throws Exception {
     for (int i = 0; i < 20; i++) {
       appendAt(NOW_MS);
     }
@@ -426,7 +426,7 @@ class PartitionLogTest {
   }
 
   @Test
-  void filesThatTheLogItselfTakesAwayAreNotMissed() throws Exception {
+  void filesDeletedByTheLogAreNotReportedMissing() throws Exception {
     for (int i = 0; i < 20; i++) {
       appendAt(NOW_MS);
     }

@@ -12,24 +12,24 @@ import java.util.List;
 import org.apache.kafka.common.protocol.ApiKeys;
 
 /**
- * A request of a client and what it was answered. In a file it takes two lines:
+ * A client request and the response to it. In a file, an exchange takes two lines:
  *
  * <pre>
  * CONNECTION API VERSION FRAME     the frame in base64, without its size field
- * ANSWER                           in substance, as JSON
+ * RESPONSE                         the comparable parts, as JSON
  * </pre>
  *
- * Lines that begin with # say where the recording comes from.
+ * Lines that begin with # describe the origin of the recording.
  *
- * @param connection of the client, numbered from 1
- * @param frame header and body as they came
- * @param answer see {@link Substance}
+ * @param connection the client connection, numbered from 1
+ * @param frame the request header and body, as received
+ * @param answer the response, as reduced by {@link Substance}
  */
 public record Exchange(int connection, ApiKeys api, int version, byte[] frame, JsonNode answer) {
 
   private static final ObjectMapper JSON = new ObjectMapper();
 
-  /** The exchanges of a recording, in the order of the requests. */
+  /** Reads the exchanges of a recording, in request order. */
   public static List<Exchange> read(Path file) throws IOException {
     List<Exchange> exchanges = new ArrayList<>();
     List<String> lines =
@@ -47,7 +47,7 @@ public record Exchange(int connection, ApiKeys api, int version, byte[] frame, J
     return exchanges;
   }
 
-  /** The two lines of {@link #read}. */
+  /** Returns this exchange in the two-line format that {@link #read} parses. */
   public String lines() throws JsonProcessingException {
     return "%d %s %d %s%n%s%n"
         .formatted(

@@ -31,14 +31,17 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Sends a node, byte for byte, what clients have sent to Apache Kafka as they connected, listed,
- * produced, consumed in groups and administered, and expects the same answers in substance. Only
- * ids that a server makes up are replaced, in the requests, by those that this node has made up.
+ * Replays, byte for byte, the requests that clients sent to Apache Kafka to connect, list, produce,
+ * consume in groups and administer, and expects equivalent responses from a node. Only
+ * server-generated ids in the requests are replaced, with the ids that this node generated.
  */
 @Timeout(60)
 class RecordedClientsTest {
 
-  /** What Kafka advertises and a node doesn't: clients that are told so don't ask. */
+  /**
+   * APIs that Kafka advertises but a node does not. Clients do not call APIs that are not
+   * advertised.
+   */
   private static final Set<ApiKeys> NOT_SERVED = EnumSet.of(ApiKeys.CONSUMER_GROUP_DESCRIBE);
 
   @TempDir static Path data;
@@ -46,7 +49,7 @@ class RecordedClientsTest {
 
   @BeforeAll
   static void start() {
-    // As the node that has answered the clients: some ask for its settings.
+    // Use the id of the recorded broker, because some clients request its configuration.
     node = TestNode.start(data, Map.of("node.id", "1"));
   }
 
@@ -55,7 +58,9 @@ class RecordedClientsTest {
     node.close();
   }
 
-  /** The next client shall not see what one has left that was answered otherwise. */
+  /**
+   * Removes state left by a replay whose responses differed, so it cannot affect the next client.
+   */
   @AfterEach
   void cleanUp() throws Exception {
     try (Admin admin = node.admin()) {
@@ -74,7 +79,7 @@ class RecordedClientsTest {
 
   @ParameterizedTest
   @MethodSource("recordings")
-  void clientIsAnsweredAsByKafka(Path recording) throws Exception {
+  void respondsToClientLikeKafka(Path recording) throws Exception {
     Map<Integer, WireClient> connections = new HashMap<>();
     Ids ids = new Ids();
     try {
@@ -90,7 +95,7 @@ class RecordedClientsTest {
         JsonNode answer = ask(client, exchange, ids);
         ids.learn(exchange.answer(), answer);
         assertThat(answer.toPrettyString())
-            .as("answer to %s", exchange)
+            .as("response to %s", exchange)
             .isEqualTo(ids.inText(exchange.answer().toPrettyString()));
       }
     } finally {
@@ -111,13 +116,13 @@ class RecordedClientsTest {
         exchange.version());
   }
 
-  /** Which id here stands for which of the recording. */
+  /** Maps the ids in the recording to the ids that this node generated. */
   private static final class Ids {
 
     private final Map<String, String> texts = new LinkedHashMap<>();
     private final Map<ByteBuffer, byte[]> bytes = new LinkedHashMap<>();
 
-    /** From two answers to one request. */
+    /** Learns id mappings from the recorded and the actual response to one request. */
     void learn(JsonNode recorded, JsonNode here) {
       recorded
           .properties()
@@ -141,7 +146,7 @@ class RecordedClientsTest {
       }
     }
 
-    /** As requests carry it. */
+    /** Returns an id as it is encoded in requests. */
     private static byte[] encoded(String name, JsonNode id) {
       if (id.isInt()) {
         return ByteBuffer.allocate(Integer.BYTES).putInt(id.intValue()).array();

@@ -13,13 +13,13 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 
 /**
- * What counts in an answer, whoever gives it: errors, names, partitions, offsets, and the ids that
- * the client will send back. Left out is what differs between two clusters, or between two moments
- * of one: addresses, epochs, times, texts for people, settings, features.
+ * Extracts the parts of a response that must be the same for any server: errors, names, partitions,
+ * offsets, and the ids that the client sends back. It omits fields that vary between clusters or
+ * over time: addresses, epochs, times, human-readable messages, settings and features.
  */
 public final class Substance {
 
-  /** Ids that a server makes up, and clients send back. */
+  /** The server-generated ids that clients send back. */
   static final Set<String> IDS = Set.of("clusterId", "topicId", "memberId", "sessionId", "leader");
 
   private static final Set<String> FACTS =
@@ -47,18 +47,18 @@ public final class Substance {
           "resourceType",
           "resourceName");
 
-  /** Their lists are of the cluster, not of what was asked. */
+  /** Fields whose lists depend on the cluster rather than on the request. */
   private static final Set<String> OF_THE_CLUSTER =
       Set.of("brokers", "apiKeys", "supportedFeatures", "finalizedFeatures", "configs", "synonyms");
 
   private Substance() {}
 
-  /** Of an answer as its codec has read it. */
+  /** Returns the comparable parts of a decoded response. */
   public static JsonNode of(ApiMessage answer, int version) {
     return substance(json(answer, version));
   }
 
-  /** A message as Kafka writes it for people: every field by its name. */
+  /** Returns a message in Kafka's JSON form, with every field under its name. */
   public static JsonNode json(ApiMessage message, int version) {
     try {
       Class<?> converter = Class.forName(message.getClass().getName() + "JsonConverter");
@@ -74,7 +74,7 @@ public final class Substance {
   }
 
   /**
-   * A request from the form that {@link #json} gives; fields may be missing that have a default.
+   * Parses a request from the form that {@link #json} returns. Fields with defaults may be omitted.
    */
   public static ApiMessage request(ApiKeys api, int version, String json) throws Exception {
     Class<?> type = api.messageType.newRequest().getClass();
@@ -115,12 +115,15 @@ public final class Substance {
     return result;
   }
 
-  /** Whether somebody has used groups is not of interest. */
+  /**
+   * Returns whether a topic is internal. These are ignored because they depend on earlier group
+   * use.
+   */
   private static boolean isInternal(JsonNode topic) {
     return topic.asText().startsWith("__");
   }
 
-  /** Of objects: bytes and ids of nodes are none. */
+  /** Returns whether a field is a list of objects, as opposed to bytes or node ids. */
   private static boolean isList(String name, JsonNode value) {
     return !OF_THE_CLUSTER.contains(name)
         && (value.isObject() || value.isEmpty() || value.path(0).isObject());

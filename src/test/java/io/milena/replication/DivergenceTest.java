@@ -35,7 +35,7 @@ class DivergenceTest {
   }
 
   @Test
-  void aFollowerWithinAnEpochThatTheLeaderKnowsAgrees() {
+  void followerWithinKnownEpochDoesNotDiverge() {
     assertThat(Divergence.of(LEADER, 30, 5)).isEqualTo(Divergence.None.NONE);
     assertThat(Divergence.of(LEADER, 25, 5)).isEqualTo(Divergence.None.NONE);
     assertThat(Divergence.of(LEADER, 20, 2)).isEqualTo(Divergence.None.NONE);
@@ -56,21 +56,21 @@ class DivergenceTest {
   }
 
   @Test
-  void aFollowerBeforeTheLogStartBeginsAnewAndOneAtItAgrees() {
+  void followerBeforeLogStartIsResetAndOneAtLogStartIsNot() {
     assertThat(Divergence.of(LEADER, 9, 1)).isEqualTo(Divergence.BelowLogStart.BELOW_LOG_START);
     assertThat(Divergence.of(LEADER, 0, -1)).isEqualTo(Divergence.BelowLogStart.BELOW_LOG_START);
     assertThat(Divergence.of(LEADER, 10, 1)).isEqualTo(Divergence.None.NONE);
   }
 
   @Test
-  void anEmptyFollowerAgreesWithinTheLeadersLogOnly() {
+  void emptyFollowerMatchesOnlyWithinLeadersLog() {
     assertThat(Divergence.of(LEADER, 17, -1)).isEqualTo(Divergence.None.NONE);
     assertThat(Divergence.of(LEADER, 31, -1)).isEqualTo(diverging(5, 30));
     assertThat(Divergence.of(log(0, 0), 0, -1)).isEqualTo(Divergence.None.NONE);
   }
 
   @Test
-  void aFollowerAheadOfALeaderWithoutHistoryHasToGoBackToItsEnd() {
+  void followerAheadOfLeaderWithoutEpochHistoryTruncatesToLeadersEnd() {
     assertThat(Divergence.of(log(7, 7), 12, 3)).isEqualTo(diverging(-1, 7));
   }
 }

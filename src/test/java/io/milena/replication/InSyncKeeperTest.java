@@ -12,7 +12,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
 
-/** Node 1 leads set 4 of the nodes 1, 2 and 3; times are in units of the test. */
+/** Node 1 leads replica set 4, which consists of nodes 1, 2 and 3. Times are in arbitrary units. */
 class InSyncKeeperTest {
 
   private static final int SET = 4;
@@ -84,7 +84,7 @@ class InSyncKeeperTest {
   }
 
   @Test
-  void expandsOnceEveryPartitionHasCaughtUpAndThenOnceEachWaits() {
+  void expandsIsrAfterEveryPartitionCatchesUpAndThenWaitsForReplica() {
     image(5, List.of(1, 2), P, Q);
     caughtUp(P, 3, 30);
     assertThat(told).as("Q has not").isEmpty();
@@ -104,7 +104,7 @@ class InSyncKeeperTest {
   }
 
   @Test
-  void replicaThatSettlesJoinsOnceItHasUnlessItIsMissed() {
+  void settlingReplicaJoinsAfterItsSettlingPeriod() {
     LedSet settling =
         new LedSet(
             SET,
@@ -128,7 +128,7 @@ class InSyncKeeperTest {
   }
 
   @Test
-  void replicaThatSettledJoinsAtOnceWhenTheNextImageDoesNotSpareIt() {
+  void settlingReplicaJoinsImmediatelyWhenNextImageNeedsIt() {
     keeper.onLed(
         new LedSet(
             SET,
@@ -147,7 +147,7 @@ class InSyncKeeperTest {
   }
 
   @Test
-  void twoReplicasAtOnceAreOneProposal() {
+  void addsTwoReplicasInOneProposal() {
     image(5, List.of(1), P);
     caughtUp(P, 2, 20);
     caughtUp(P, 3, 30);
@@ -162,7 +162,7 @@ class InSyncKeeperTest {
   }
 
   @Test
-  void aRefusalDoesNotEndTheWaitingAndIsAskedAgainAfterAPause() {
+  void rejectedProposalStaysPendingAndIsRetriedAfterBackoff() {
     image(5, List.of(1, 2), P, Q);
     joinBoth(3, 30);
     told.clear();
@@ -178,18 +178,18 @@ class InSyncKeeperTest {
   }
 
   @Test
-  void aNewerVersionOfTheSetEndsAProposalAndItIsMadeForThatOne() {
+  void newerSetVersionReplacesPendingProposal() {
     image(5, List.of(1, 2), P, Q);
     joinBoth(3, 30);
     image(6, List.of(1, 2), P, Q);
     assertThat(proposals).extracting(InSyncProposal::partitionEpoch).containsExactly(5, 6);
     keeper.onAnswer(proposals.getFirst(), 0);
     keeper.onTime(PAUSE);
-    assertThat(proposals).as("an answer to the past").hasSize(2);
+    assertThat(proposals).as("a stale response").hasSize(2);
   }
 
   @Test
-  void aPartitionThatIsAddedHasToJoinAsWell() {
+  void addedPartitionMustAlsoJoin() {
     image(5, List.of(1, 2), P);
     caughtUp(P, 3, 30);
     joined(P, 3, 30, 0);
@@ -204,7 +204,7 @@ class InSyncKeeperTest {
   }
 
   @Test
-  void theEndOfALifeOfTheNodeEndsTheWaiting() {
+  void endOfNodeIncarnationCancelsPendingJoin() {
     image(5, List.of(1, 2), P, Q);
     joinBoth(3, 30);
     told.clear();
@@ -221,7 +221,7 @@ class InSyncKeeperTest {
   }
 
   @Test
-  void aNewerLifeThatFetchesBeforeTheImageShowsItIsRemembered() {
+  void remembersNewerIncarnationThatFetchesBeforeImageShowsIt() {
     image(5, List.of(1, 2), P, Q);
     caughtUp(P, 3, 31);
     caughtUp(Q, 3, 31);
@@ -232,7 +232,7 @@ class InSyncKeeperTest {
   }
 
   @Test
-  void aReplicaThatDoesNotComeIsNotWaitedForLong() {
+  void pendingJoinTimesOut() {
     image(5, List.of(1, 2), P, Q);
     caughtUp(P, 3, 30);
     caughtUp(Q, 3, 30);
@@ -243,7 +243,7 @@ class InSyncKeeperTest {
     keeper.onTime(JOINING_MAX + 1);
     assertThat(told).containsExactlyInAnyOrder("withdraw P 3", "withdraw Q 3");
     joined(Q, 3, 30, JOINING_MAX + 1);
-    assertThat(proposals).as("of a joining that has ended").isEmpty();
+    assertThat(proposals).as("from a join that has ended").isEmpty();
     caughtUp(P, 3, 30);
     caughtUp(Q, 3, 30);
     told.clear();
@@ -266,7 +266,7 @@ class InSyncKeeperTest {
   }
 
   @Test
-  void whoHasCaughtUpAgainByTheNextReviewStays() {
+  void replicaThatCatchesUpBeforeNextReviewStaysInIsr() {
     image(5, List.of(1, 2, 3));
     keeper.onLagging(SET, EPOCH, 3, 0);
     keeper.onReview(1);
@@ -276,7 +276,7 @@ class InSyncKeeperTest {
   }
 
   @Test
-  void anotherLeaderEpochBeginsFromNothing() {
+  void newLeaderEpochResetsState() {
     image(5, List.of(1, 2), P, Q);
     joinBoth(3, 30);
     told.clear();
@@ -292,20 +292,20 @@ class InSyncKeeperTest {
             Set.of(P, Q)),
         0);
     joinBoth(3, 30);
-    assertThat(told).as("reports of the past").isEmpty();
+    assertThat(told).as("stale reports").isEmpty();
     keeper.onLost(SET);
     keeper.onLagging(SET, EPOCH + 1, 2, 0);
     assertThat(proposals).hasSize(1);
   }
 
   @Test
-  void aSetWithoutPartitionsTakesEveryLiveReplica() {
+  void setWithoutPartitionsAddsEveryLiveReplica() {
     image(5, List.of(1), Map.of(1, 10L, 3, 30L));
     assertThat(proposals).extracting(InSyncProposal::isr).containsExactly(List.of(1, 3));
   }
 
   @Test
-  void nothingIsProposedWhileTheImageIsToShowThatAMemberLeft() {
+  void proposesNothingUntilImageShowsIsrShrink() {
     Map<Integer, Long> live = new LinkedHashMap<>(Map.of(1, 10L, 3, 30L));
     image(5, List.of(1, 2), live, P);
     caughtUp(P, 3, 30);

@@ -52,7 +52,7 @@ class LeaderProgressTest {
   }
 
   @Test
-  void whoHoldsTheHighWatermarkBackIsKnown() {
+  void reportsReplicasThatHoldBackHighWatermark() {
     LeaderProgress progress = progress(10, 10, 1, REPLICAS, List.of(1, 2));
     progress.onFollower(at(2, 10));
     assertThat(progress.waitsFor()).isEmpty();
@@ -66,12 +66,12 @@ class LeaderProgressTest {
   }
 
   @Test
-  void aSingleReplicaCommitsWhatItHas() {
+  void singleReplicaCommitsItsOwnLog() {
     LeaderProgress progress = progress(10, 4, 2, List.of(1), List.of(1));
     assertThat(progress.highWatermark()).isEqualTo(10);
     assertThat(progress.onLocalEnd(12, 12)).isTrue();
     assertThat(progress.highWatermark()).isEqualTo(12);
-    assertThat(progress.onLocalEnd(14, 13)).as("kept, not written").isTrue();
+    assertThat(progress.onLocalEnd(14, 13)).as("durable, not just written").isTrue();
     assertThat(progress.highWatermark()).isEqualTo(13);
   }
 
@@ -85,28 +85,28 @@ class LeaderProgressTest {
   }
 
   @Test
-  void whatIsOnlyWrittenAtAFollowerIsNotKept() {
+  void unflushedFollowerDataIsNotDurable() {
     LeaderProgress progress = progress(10, 4, 1, List.of(1, 2), List.of(1, 2));
     progress.onFollower(new FollowerPosition(2, 0, EPOCH, 0, 10, 6, 0));
     assertThat(progress.highWatermark()).isEqualTo(6);
   }
 
   @Test
-  void aReplicaNotHeardOfInThisEpochHoldsItToo() {
+  void replicaThatHasNotFetchedInThisEpochHoldsBackHighWatermark() {
     LeaderProgress progress = progress(10, 0, 1, List.of(1, 2), List.of(1, 2));
     assertThat(progress.onLocalEnd(20, 20)).isFalse();
     assertThat(progress.highWatermark()).isZero();
   }
 
   @Test
-  void leavingTheIsrLetsItMoveOn() {
+  void isrShrinkAdvancesHighWatermark() {
     LeaderProgress progress = progress(10, 3, 1, List.of(1, 2), List.of(1, 2));
     assertThat(progress.onReplicas(List.of(1, 2), List.of(1), 1, 0)).isTrue();
     assertThat(progress.highWatermark()).isEqualTo(10);
   }
 
   @Test
-  void underTheMinimumItStandsStillUntilThereAreEnoughAgain() {
+  void highWatermarkStallsBelowMinIsr() {
     LeaderProgress progress = progress(10, 3, 2, REPLICAS, REPLICAS);
     assertThat(progress.onReplicas(REPLICAS, List.of(1), 2, 0)).isFalse();
     assertThat(progress.isUnderMinIsr()).isTrue();
@@ -123,7 +123,7 @@ class LeaderProgressTest {
   }
 
   @Test
-  void itNeverGoesBackwardsWhenTheIsrGrows() {
+  void highWatermarkNeverDecreasesWhenIsrGrows() {
     LeaderProgress progress = progress(10, 0, 1, List.of(1, 2), List.of(1));
     assertThat(progress.highWatermark()).isEqualTo(10);
     assertThat(progress.onReplicas(List.of(1, 2), List.of(1, 2), 1, 0)).isFalse();
@@ -132,7 +132,7 @@ class LeaderProgressTest {
   }
 
   @Test
-  void aFollowerThatHasCaughtUpIsNamedOnceAndCountsFromWhenItIsAskedToJoin() {
+  void caughtUpFollowerIsReportedOnceAndCountsFromJoinRequest() {
     LeaderProgress progress = progress(10, 4, 1, List.of(1, 2), List.of(1));
     progress.onFollower(at(2, 5, 9, 0));
     assertThat(reports).as("the epoch began at 10").isEmpty();
@@ -153,14 +153,14 @@ class LeaderProgressTest {
   }
 
   @Test
-  void anotherLifeOfAFollowerStartsFromNothing() {
+  void newFollowerIncarnationResetsProgress() {
     LeaderProgress progress = progress(10, 10, 1, List.of(1, 2), List.of(1));
     progress.onFollower(at(2, 5, 10, 0));
     progress.join(2, 5);
     assertThat(reports).containsExactly("caught up 2@5", "joined 2@5");
     progress.onFollower(at(2, 6, 8, 0));
     progress.onFollower(at(2, 5, 11, 0));
-    assertThat(reports).as("a position of the past").hasSize(2);
+    assertThat(reports).as("a stale position").hasSize(2);
     progress.join(2, 5);
     progress.onLocalEnd(12, 12);
     assertThat(progress.highWatermark()).as("the life that joined is over").isEqualTo(12);
@@ -169,7 +169,7 @@ class LeaderProgressTest {
   }
 
   @Test
-  void aPositionThatComesLateTakesNothingBack() {
+  void stalePositionDoesNotReduceProgress() {
     LeaderProgress progress = progress(10, 0, 1, List.of(1, 2), List.of(1, 2));
     progress.onFollower(at(2, 8));
     progress.onFollower(at(2, 6));
@@ -180,7 +180,7 @@ class LeaderProgressTest {
   }
 
   @Test
-  void anInSyncFollowerThatStaysBehindIsNamedAtEachReviewAndOneThatHasAllIsNot() {
+  void eachReviewReportsLaggingFollowerButNotCaughtUpFollower() {
     LeaderProgress progress = progress(10, 0, 1, REPLICAS, REPLICAS);
     progress.onFollower(at(2, 0, 10, 0));
     progress.onFollower(at(3, 0, 10, 0));
@@ -192,7 +192,8 @@ class LeaderProgressTest {
     assertThat(reports).isEmpty();
     progress.review(1_101, 100);
     assertThat(reports).containsExactly("lagging 3");
-    // It runs after a leader that never stands still: it had what there was when it fetched before.
+    // The leader appends continuously, but the follower has reached the log end of its previous
+    // fetch.
     progress.onFollower(at(3, 0, 15, 1_102));
     progress.onLocalEnd(30, 30);
     progress.onFollower(at(3, 0, 20, 1_150));
@@ -201,7 +202,7 @@ class LeaderProgressTest {
   }
 
   @Test
-  void aSilentFollowerThatKeepsEverythingIsNeverLagging() {
+  void idleFollowerWithAllDataDurableIsNeverLagging() {
     LeaderProgress progress = progress(10, 10, 1, List.of(1, 2), List.of(1, 2));
     progress.onFollower(at(2, 0, 10, 0));
     progress.review(1_000, 100);
@@ -214,7 +215,7 @@ class LeaderProgressTest {
   }
 
   @Test
-  void aFollowerThatWritesButDoesNotKeepIsLagging() {
+  void followerThatWritesButDoesNotFlushIsLagging() {
     LeaderProgress progress = progress(10, 6, 1, List.of(1, 2), List.of(1, 2));
     progress.onFollower(new FollowerPosition(2, 0, EPOCH, 0, 10, 6, 50));
     progress.review(101, 100);
@@ -222,7 +223,7 @@ class LeaderProgressTest {
   }
 
   @Test
-  void aReviewSaysAgainWhoHasCaughtUpAndWhoHasJoined() {
+  void reviewReportsCaughtUpAndJoinedFollowersAgain() {
     LeaderProgress progress = progress(10, 10, 1, List.of(1, 2), List.of(1));
     progress.onFollower(at(2, 5, 10, 0));
     progress.review(1, 100);
@@ -233,7 +234,7 @@ class LeaderProgressTest {
   }
 
   @Test
-  void theLowWatermarkIsTheSmallestLogStartAmongThoseInSync() {
+  void lowWatermarkIsSmallestLogStartInIsr() {
     LeaderProgress progress = progress(10, 0, 1, REPLICAS, List.of(1, 2));
     progress.onFollower(new FollowerPosition(2, 0, EPOCH, 3, 10, 10, 0));
     progress.onFollower(new FollowerPosition(3, 0, EPOCH, 1, 10, 10, 0));

@@ -23,8 +23,8 @@ import org.apache.kafka.common.record.internal.MutableRecordBatch;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 
 /**
- * A log in memory that follows the rules of {@link io.milena.log.PartitionLog}, knows what of it is
- * on disk, and can lose the rest. It is its own view, always the newest.
+ * An in-memory log that follows the rules of {@link io.milena.log.PartitionLog}. It tracks which
+ * data is flushed and can lose the rest. It serves as its own view, which is always current.
  */
 final class ModelLog implements ReplicatedLog, LogView {
 
@@ -64,12 +64,15 @@ final class ModelLog implements ReplicatedLog, LogView {
     this.fault = fault;
   }
 
-  /** Before each batch of a leader is appended, this says whether the disk is full. */
+  /**
+   * Sets the condition, checked before each batch from a leader is appended, that simulates a full
+   * disk.
+   */
   void failWhen(BooleanSupplier isFailing) {
     failing = isFailing;
   }
 
-  /** Appends one batch of as many records as there are values; returns its base offset. */
+  /** Appends a batch with one record per value, and returns its base offset. */
   long appendAsLeader(int epoch, byte[]... values) {
     SimpleRecord[] records =
         Arrays.stream(values)
@@ -95,7 +98,9 @@ final class ModelLog implements ReplicatedLog, LogView {
     logEndOffset = batch.lastOffset() + 1;
   }
 
-  /** Batches from an offset on, up to a number of them; the first may begin before the offset. */
+  /**
+   * Returns up to {@code batchesMax} batches from an offset. The first may begin before the offset.
+   */
   MemoryRecords records(long fromOffset, int batchesMax) {
     List<byte[]> chosen =
         batches.stream()
@@ -112,12 +117,12 @@ final class ModelLog implements ReplicatedLog, LogView {
     return batches;
   }
 
-  /** The disk has everything below an offset. */
+  /** Marks everything below an offset as flushed. */
   void flush(long upToOffset) {
     recoveryPoint = Math.max(recoveryPoint, Math.min(upToOffset, logEndOffset));
   }
 
-  /** The machine stops: any number of the newest batches that no flush covered are gone. */
+  /** Simulates a machine crash, which loses a random number of the newest unflushed batches. */
   void loseTail(RandomGenerator random) {
     List<Long> ends = new ArrayList<>(List.of(Math.max(recoveryPoint, logStartOffset)));
     for (Batch batch : batches) {
@@ -148,7 +153,7 @@ final class ModelLog implements ReplicatedLog, LogView {
     return recoveryPoint;
   }
 
-  /** As if each record were a transaction: stable once it is known to be replicated. */
+  /** Treats each record as a transaction that becomes stable once it is known to be replicated. */
   @Override
   public OptionalLong firstUnstableOffset() {
     return replicatedBelow < logEndOffset ? OptionalLong.of(replicatedBelow) : OptionalLong.empty();
@@ -176,7 +181,7 @@ final class ModelLog implements ReplicatedLog, LogView {
       }
       // An empty batch may be a new leader's. Its failure would take the replica offline instead.
       if (batch.countOrNull() > 0 && failing.getAsBoolean()) {
-        // The batches before it stay, and nothing of this one.
+        // Earlier batches remain in the log, but no part of this one does.
         throw new UncheckedIOException(new IOException("the disk is full"));
       }
       add(batch);

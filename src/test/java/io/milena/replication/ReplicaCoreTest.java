@@ -42,7 +42,7 @@ class ReplicaCoreTest {
     }
   }
 
-  /** What the leader that has {@code leaderLog} answers to where the follower stands. */
+  /** Returns the response of a leader with {@code leaderLog} to the follower's current position. */
   private LeaderAnswer answer(int epoch, long highWatermark) {
     long offset = log.logEndOffset();
     int lastEpoch = log.latestLeaderEpoch();
@@ -81,15 +81,15 @@ class ReplicaCoreTest {
     assertThat(log.records(0, 1_000).buffer()).isEqualTo(leaderLog.records(0, 1_000).buffer());
   }
 
-  /** After a crash a log knows of transactions, but not whether they are replicated. */
+  /** After a crash, a log knows its transactions but not whether they are replicated. */
   @Test
-  void whatWasReplicatedBeforeAStartIsStableAtOnce() {
+  void dataReplicatedBeforeRestartIsImmediatelyStable() {
     append(log, 1, 3);
     assertThat(core(Map.of(), 3).view().lastStableOffset()).isEqualTo(3);
   }
 
   @Test
-  void aFollowerAppendsWhatTheLeaderSendsAndFollowsItsHighWatermark() {
+  void followerAppendsLeadersRecordsAndFollowsHighWatermark() {
     append(leaderLog, 3, 5);
     core.follow(3, 2);
     assertThat(core.onLeaderAnswer(answer(3, 9), 0)).isEqualTo(FollowedAnswer.Followed.FOLLOWED);
@@ -102,11 +102,11 @@ class ReplicaCoreTest {
   }
 
   /**
-   * All records were deleted, and a replica leads that came later and has none. Simulation seed
-   * 1564: a follower in sync went back to offset 0, and would have given offsets out again.
+   * All records were deleted, and the new leader joined later and has none. In simulation seed
+   * 1564, an in-sync follower truncated to offset 0 and would have reused offsets.
    */
   @Test
-  void aFollowerOfAnEmptyLeaderEndsWhereThatOneDoes() {
+  void followerOfEmptyLeaderAdoptsLeadersEndOffset() {
     append(log, 1, 5);
     core = core(Map.of(), 3);
     leaderLog.truncateFullyAndStartAt(3);
@@ -120,7 +120,7 @@ class ReplicaCoreTest {
   }
 
   @Test
-  void answersToAnotherPositionOrEpochAreDropped() {
+  void dropsResponsesForAnotherPositionOrEpoch() {
     append(leaderLog, 3, 5);
     core.follow(3, 2);
     LeaderAnswer first = answer(3, 5);
@@ -145,7 +145,7 @@ class ReplicaCoreTest {
   }
 
   @Test
-  void aFollowerTruncatesToWhereTheLogsAgree() {
+  void followerTruncatesToDivergencePoint() {
     append(log, 1, 4);
     append(leaderLog, 1, 4);
     append(log, 2, 3); // Never committed: the leader of epoch 2 failed.
@@ -158,7 +158,7 @@ class ReplicaCoreTest {
 
   @Test
   void aFollowerFindsTheCommonEndThroughSeveralEpochsOfBoth() {
-    // KIP-279: leaders failed fast one after the other, and each log kept some of it.
+    // KIP-279: several leaders failed in quick succession, and each log has some of their records.
     append(log, 1, 4);
     append(leaderLog, 1, 3);
     append(log, 2, 2);
@@ -170,7 +170,7 @@ class ReplicaCoreTest {
   }
 
   @Test
-  void aFollowerBehindTheLeadersLogStartBeginsAnewThereAlsoWithinABatch() {
+  void followerBelowLeadersLogStartRestartsThereEvenWithinABatch() {
     leaderLog.appendAsLeader(1, new byte[1], new byte[1], new byte[1]);
     leaderLog.appendAsLeader(1, new byte[1], new byte[1], new byte[1]);
     leaderLog.advanceLogStartOffset(4);
@@ -207,7 +207,7 @@ class ReplicaCoreTest {
   }
 
   @Test
-  void aDamagedBatchIsRefusedAndWhatCameBeforeItStays() {
+  void rejectsCorruptBatchAndKeepsEarlierBatches() {
     append(leaderLog, 1, 3);
     core.follow(1, 2);
     LeaderAnswer answer = answer(1, 3);
@@ -222,7 +222,7 @@ class ReplicaCoreTest {
   }
 
   @Test
-  void inFsyncModeAFollowerKeepsWhatIsOnDisk() {
+  void inFsyncModeFollowerReportsOnlyFlushedDataAsDurable() {
     core = core(Map.of("durability", "fsync"), 0);
     append(leaderLog, 1, 4);
     core.follow(1, 2);
@@ -236,7 +236,7 @@ class ReplicaCoreTest {
   }
 
   @Test
-  void whatANewLeaderHasNotSeenCommittedIsCommittedOnceEveryInSyncReplicaIsHeardOf() {
+  void newLeaderCommitsInheritedRecordsOnceEveryIsrMemberHasFetched() {
     append(log, 1, 5);
     core = core(Map.of(), 3);
     core.lead(2, REPLICAS, REPLICAS, 1, 0);
@@ -263,7 +263,7 @@ class ReplicaCoreTest {
   }
 
   @Test
-  void anEpochEndsWhereTheLogDoesUntilItHasARecord() {
+  void epochWithoutRecordsEndsAtLogEnd() {
     append(log, 1, 5);
     core = core(Map.of(), 3);
     core.lead(4, REPLICAS, REPLICAS, 1, 0);
@@ -277,7 +277,7 @@ class ReplicaCoreTest {
   }
 
   @Test
-  void appendsThatWaitAreAnsweredByWhatBecomesOfTheInSyncReplicas() {
+  void pendingAppendsCompleteAccordingToIsrChanges() {
     core = core(Map.of(), 0);
     core.lead(1, List.of(1, 2, 3), REPLICAS, 2, 0);
     assertThat(core.refusal(1, ALL)).isNull();
@@ -304,7 +304,7 @@ class ReplicaCoreTest {
   }
 
   @Test
-  void aDeposedLeaderSendsItsClientsAwayAtOnce() {
+  void deposedLeaderFailsPendingRequestsImmediately() {
     core = core(Map.of(), 0);
     core.lead(1, List.of(1, 2, 3), REPLICAS, 2, 0);
     CompletableFuture<AppendOutcome> waiting = appendOne();

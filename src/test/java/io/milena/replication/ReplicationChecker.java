@@ -11,18 +11,18 @@ import org.apache.kafka.common.TopicIdPartition;
 import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
 
-/** What must hold of simulated replicas, checked as it happens. */
+/** Checks the invariants of simulated replicas as the simulation runs. */
 final class ReplicationChecker {
 
-  /** What is known of one partition. */
+  /** The tracked state of one partition. */
   private static final class Partition {
-    /** What some replica has shown below its high watermark. */
+    /** The batches that any replica has exposed below its high watermark. */
     final List<ModelLog.Batch> committed = new ArrayList<>();
 
-    /** Records below were to be deleted. */
+    /** The offset below which deletion was requested. */
     long deletedTo;
 
-    /** High watermarks that leaders have shown as the newest, by leader epoch. */
+    /** The high watermarks that leaders have exposed as current, by leader epoch. */
     final TreeMap<Integer, Shown> shown = new TreeMap<>();
   }
 
@@ -51,23 +51,23 @@ final class ReplicationChecker {
     return partition(key).committed;
   }
 
-  /** Exclusive end of what was committed. */
+  /** Returns the exclusive end offset of the committed records. */
   long committedEnd(TopicIdPartition key) {
     List<ModelLog.Batch> committed = partition(key).committed;
     return committed.isEmpty() ? 0 : committed.getLast().lastOffset() + 1;
   }
 
-  /** Somebody has asked for everything below an offset to be deleted. */
+  /** Records a request to delete everything below an offset. */
   void onDeleted(TopicIdPartition key, long offset) {
     Partition partition = partition(key);
     partition.deletedTo = Math.max(partition.deletedTo, offset);
   }
 
   /**
-   * A replica shows a view to others.
+   * Checks a view that a replica exposes.
    *
-   * @param shownTo what it has shown before, exclusive
-   * @return what it has shown now
+   * @param shownTo the exclusive offset up to which the replica has exposed records before
+   * @return the offset up to which it has exposed records now
    */
   long onView(TopicIdPartition key, String who, ModelLog log, ReplicaView view, long shownTo) {
     List<ModelLog.Batch> committed = partition(key).committed;
@@ -110,7 +110,7 @@ final class ReplicationChecker {
     return end;
   }
 
-  /** The batch that begins at an offset, or null. */
+  /** Returns the batch that begins at an offset, or null. */
   private static ModelLog.@Nullable Batch at(List<ModelLog.Batch> batches, long baseOffset) {
     int low = 0;
     int high = batches.size() - 1;
@@ -128,7 +128,7 @@ final class ReplicationChecker {
     return null;
   }
 
-  /** A client that follows leader epochs never sees the high watermark go backwards. */
+  /** Checks that a client that tracks leader epochs never sees the high watermark decrease. */
   private void onShown(TopicIdPartition key, String who, int epoch, long highWatermark) {
     TreeMap<Integer, Shown> shown = partition(key).shown;
     Shown known = shown.get(epoch);
@@ -152,7 +152,7 @@ final class ReplicationChecker {
     }
   }
 
-  /** A client was told that a batch is kept. */
+  /** Checks a batch that was acknowledged to a client. */
   void onAcknowledged(TopicIdPartition key, String who, ModelLog.Batch batch) {
     acknowledgedCount++;
     for (ModelLog.Batch committed : partition(key).committed) {
@@ -165,8 +165,8 @@ final class ReplicationChecker {
   }
 
   /**
-   * A log that may be elected has everything that was committed, from a batch on, but for what was
-   * deleted.
+   * Checks that an electable log has every committed batch from index {@code from} on, except for
+   * deleted ones.
    */
   void checkHasCommitted(TopicIdPartition key, String who, ModelLog log, int from) {
     Partition partition = partition(key);

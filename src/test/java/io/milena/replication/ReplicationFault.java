@@ -1,44 +1,47 @@
 package io.milena.replication;
 
 /**
- * A rule that a simulation breaks on purpose, in the shell around the cores: one of each must be
- * seen, or the simulation proves nothing.
+ * A bug that the simulation deliberately injects into the code around the replication cores. The
+ * simulation must detect each one, or it proves nothing.
  */
 enum ReplicationFault {
   NONE,
   /** Acknowledges what only the leader has. */
   ACKNOWLEDGES_ALONE,
-  /** Takes every follower to have what the leader has. */
+  /** Assumes that every follower has the leader's whole log. */
   POSITION_IS_THE_LEADERS_END,
-  /** A follower whose log differs goes on from its end. */
+  /** A follower with a diverging log continues from its own log end. */
   NEITHER_COMPARES_NOR_TRUNCATES,
-  /** A leader takes positions of followers in any epoch. */
+  /** A leader accepts follower positions from any epoch. */
   EPOCH_OF_POSITIONS_IGNORED(2480),
-  /** A follower takes answers of leaders that it follows no more. */
+  /** A follower accepts responses from former leaders. */
   EPOCH_OF_ANSWERS_IGNORED,
-  /** A leader takes what an earlier life of a node had for what this one has. */
+  /** A leader credits a node with the progress of its previous incarnation. */
   LIFE_OF_FOLLOWERS_IGNORED(1312),
-  /** Proposes a replica without having every partition wait for it. */
+  /** Proposes a replica for the ISR without first making every partition wait for it. */
   EXPANDS_IN_ONE_STEP,
-  /** Ends the waiting when a proposal was answered, though the image is not there yet. */
+  /**
+   * Stops waiting for a joining replica when the proposal's response arrives, before the image
+   * does.
+   */
   ANSWER_ENDS_THE_WAITING,
-  /** The metadata group accepts what was proposed for another version of the set. */
+  /** The metadata quorum accepts a proposal made for another version of the replica set. */
   PARTITION_EPOCH_IGNORED(472),
-  /** A node is fenced unnoticed by proposals for sets of which it was not in sync. */
+  /** Fencing a node does not invalidate proposals for sets in whose ISR it was not. */
   FENCING_RAISES_NOTHING(18_207),
-  /** Partitions come to a set unnoticed by proposals for it. */
+  /** Adding partitions to a set does not invalidate proposals for that set. */
   ADDED_PARTITIONS_RAISE_NOTHING(1426),
-  /** Commits with fewer in sync than the minimum, on which the ELR relies. */
+  /** Commits while the ISR is below the minimum size, which the ELR relies on. */
   MINIMUM_IGNORED,
   /** With {@code fsync}: acknowledges what is written but not flushed. */
   WRITTEN_COUNTS_AS_KEPT,
   /** A replica that leaves the ISR remains eligible while others commit without it. */
   EVERYBODY_REMAINS_ELIGIBLE,
-  /** A node acts on an image that shows an earlier life of it as leader. */
+  /** A node acts on an image that names its previous incarnation as the leader. */
   LEADS_FOR_AN_EARLIER_LIFE,
   /** A machine that crashed comes back as if only its process had been killed. */
   CRASH_TAKEN_FOR_A_KILL,
-  /** A replica cuts its log before damage though it still counts as having everything. */
+  /** A replica truncates its corrupt log while it still counts as having all committed records. */
   CUTS_WHILE_IT_COUNTS,
   /** A leader purges tombstones and markers by its clock and does not notify its followers. */
   PURGES_NOT_REPORTED,
@@ -55,8 +58,8 @@ enum ReplicationFault {
   }
 
   /**
-   * The seed to begin with. Those that are rare were seen there: any change of the simulation moves
-   * them, and then it takes longer.
+   * The first seed to try. For a bug that rarely shows, this is a seed known to reveal it. Any
+   * change to the simulation invalidates these seeds, and the search then takes longer.
    */
   final long firstSeed;
 

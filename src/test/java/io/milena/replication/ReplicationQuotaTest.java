@@ -18,7 +18,7 @@ class ReplicationQuotaTest {
   }
 
   @Test
-  void withoutALimitNothingWaits() {
+  void doesNotThrottleWithoutLimit() {
     quota.record(Long.MAX_VALUE / 2, at(0));
     assertThat(quota.isLimited()).isFalse();
     assertThat(quota.delayMs(at(0))).isZero();
@@ -29,9 +29,9 @@ class ReplicationQuotaTest {
   }
 
   @Test
-  void whatWasTakenIsPaidForByTime() {
+  void delaysInProportionToBytes() {
     quota.limit(1_000, at(0));
-    assertThat(quota.delayMs(at(0))).as("somebody may begin").isZero();
+    assertThat(quota.delayMs(at(0))).as("the first transfer is not delayed").isZero();
     quota.record(1_500, at(0));
     assertThat(quota.delayMs(at(0))).isEqualTo(501);
     assertThat(quota.delayMs(at(500))).isEqualTo(1);
@@ -39,7 +39,7 @@ class ReplicationQuotaTest {
   }
 
   @Test
-  void whoWaitsLongAsksAgain() {
+  void longWaitIsRechecked() {
     quota.limit(1, at(0));
     quota.record(1_000_000, at(0));
     assertThat(quota.delayMs(at(0))).isEqualTo(ReplicationQuota.DELAY_MS_MAX);
@@ -48,21 +48,21 @@ class ReplicationQuotaTest {
   }
 
   @Test
-  void noMoreThanOneSecondIsSavedUp() {
+  void burstIsLimitedToOneSecond() {
     quota.limit(1_000, at(0));
     quota.record(1_500, at(3_600_000));
     assertThat(quota.delayMs(at(3_600_000))).isEqualTo(501);
   }
 
   @Test
-  void nothingAtAllIsALimitToo() {
+  void zeroIsAValidLimit() {
     quota.limit(0, at(0));
     assertThat(quota.delayMs(at(0))).isEqualTo(ReplicationQuota.DELAY_MS_MAX);
     assertThat(quota.delayMs(at(1_000_000))).isEqualTo(ReplicationQuota.DELAY_MS_MAX);
     assertThatThrownBy(() -> quota.limit(-1, at(0))).isInstanceOf(IllegalArgumentException.class);
   }
 
-  /** Whatever sizes come at whatever times: the rate is kept, and used. */
+  /** The rate is neither exceeded nor underused, for any sizes and arrival times. */
   @Test
   void theRateHoldsInTheLongRun() {
     for (int seed = 0; seed < 20; seed++) {

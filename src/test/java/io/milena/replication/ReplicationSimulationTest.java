@@ -13,7 +13,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * The replication of a topic under every fault there is, checked after every step.
+ * Simulates the replication of a topic under all supported faults, and checks invariants after
+ * every step.
  *
  * <p>{@link Seeds} describes how to run more seeds and how to replay one.
  */
@@ -23,11 +24,11 @@ class ReplicationSimulationTest {
 
   private static final int REPLAYED_SEEDS = 200;
 
-  /** How many seeds a planted bug may live through. */
+  /** The number of seeds within which an injected bug must be detected. */
   private static final int SEEDS_PER_BUG = Integer.getInteger("milena.simulation.bug", 4_000);
 
   @Test
-  void everySeedKeepsItsPromisesAndHeals() {
+  void everySeedPreservesInvariantsAndRecovers() {
     SimulatedReplication.Happened happened = SimulatedReplication.Happened.NOTHING;
     for (long seed : SEEDS) {
       happened = happened.plus(simulate(seed, ReplicationFault.NONE));
@@ -45,7 +46,7 @@ class ReplicationSimulationTest {
     }
   }
 
-  /** Each JVM has an order of its own in which it iterates over {@link java.util.Set#of}. */
+  /** The iteration order of {@link java.util.Set#of} differs between JVMs. */
   @Test
   void aSeedReplaysInAnotherJvm() throws Exception {
     Process other =

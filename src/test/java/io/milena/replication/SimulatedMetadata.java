@@ -17,8 +17,8 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 
 /**
- * The metadata group as the nodes of a simulation see it: one authority that decides commands one
- * after the other by the real rules, and a log of what it decided.
+ * The metadata quorum as simulated nodes see it: a single controller that processes commands in
+ * order with the production rules, and a log of its decisions.
  */
 final class SimulatedMetadata {
 
@@ -29,7 +29,7 @@ final class SimulatedMetadata {
   private MetadataImage image = MetadataImage.EMPTY;
 
   /**
-   * @param checked whether every image is checked as well, which takes longer than all the rest
+   * @param checked whether to validate every image too, which takes longer than everything else
    */
   SimulatedMetadata(
       ReplicationFault fault, int minInSyncReplicas, String durability, boolean checked) {
@@ -45,12 +45,12 @@ final class SimulatedMetadata {
     return image;
   }
 
-  /** How many entries there are. */
+  /** Returns the number of log entries. */
   int end() {
     return entries.size();
   }
 
-  /** An image with the entries up to an index, which is above the image's. */
+  /** Returns the image advanced to an index, which must be above its current index. */
   MetadataImage upTo(MetadataImage from, int index) {
     MetadataImage next = from;
     for (int i = (int) from.appliedIndex(); i < index; i++) {
@@ -59,7 +59,7 @@ final class SimulatedMetadata {
     return next;
   }
 
-  /** Decides a command, and applies what follows from it. */
+  /** Processes a command and applies the resulting records. */
   @SuppressWarnings("unchecked")
   <R extends MetadataReply> R decide(MetadataCommand<R> asked) {
     Decision<?> decision = MetadataCore.decide(image, broken(asked), context);

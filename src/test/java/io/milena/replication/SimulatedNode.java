@@ -28,9 +28,9 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node of a simulation: its disk, its image of the metadata, and in each life the replicas, the
- * keeper of the in-sync replicas and both sides of the exchange. What is here beside the cores is
- * what {@code LocalReplicas}, {@code InSyncActor} and the exchange do.
+ * A simulated node: its disk, its metadata image and, per incarnation, its replicas, its ISR
+ * manager and both sides of the replica fetch protocol. The code around the cores mirrors {@link
+ * io.milena.replication.actor.LocalReplicas}, the ISR actor and the fetch protocol.
  */
 final class SimulatedNode {
 
@@ -45,7 +45,7 @@ final class SimulatedNode {
   private static final int PROPOSAL_TIMEOUT_MS = 200;
   private static final int UNFENCED_WITHIN_MS = 300;
 
-  /** What a crash leaves of a replica. */
+  /** The state of a replica that survives a crash. */
   private record Disk(ModelLog log, long highWatermark) {}
 
   final int id;
@@ -67,7 +67,7 @@ final class SimulatedNode {
   private boolean registered;
   private boolean unfenced;
 
-  /** Its machine crashed, and the metadata group has not been told yet. */
+  /** Whether the machine crashed and the metadata quorum has not been notified yet. */
   private boolean lostTail;
 
   SimulatedNode(int id, SimulatedReplication world) {
@@ -87,7 +87,10 @@ final class SimulatedNode {
     return up && unfenced;
   }
 
-  /** This life of it is in its image: what it may do is what the image says. */
+  /**
+   * Returns whether the node's image contains its current incarnation, so that it may act on the
+   * image.
+   */
   boolean isRegistered() {
     return registered;
   }
@@ -124,12 +127,12 @@ final class SimulatedNode {
     return (world.now() + clockOffsetMs) * MILLI;
   }
 
-  /** Runs something in this life of the node; a node that is paused does it late. */
+  /** Schedules an action in the current incarnation. A paused node runs it late. */
   void later(int delayMs, Runnable action) {
     world.at(world.now() + delayMs, this, life, action);
   }
 
-  // ---- life and death
+  // ---- lifecycle
 
   void start() {
     life++;
@@ -157,7 +160,7 @@ final class SimulatedNode {
     later(1 + world.random.nextInt(10), this::register);
   }
 
-  /** The process is gone, what it wrote is in the page cache. */
+  /** Kills the process. Written data survives in the page cache. */
   void kill() {
     up = false;
     life++;
@@ -174,7 +177,7 @@ final class SimulatedNode {
     replicas.clear();
   }
 
-  /** The machine is gone, and with it what was not flushed. */
+  /** Crashes the machine, which loses unflushed data. */
   void crash() {
     kill();
     lostTail = true;
@@ -232,7 +235,7 @@ final class SimulatedNode {
           if (reply == null) {
             unfence();
           } else if (reply.error() != Errors.NONE) {
-            world.restartSoon(this); // Another life of it is registered.
+            world.restartSoon(this); // Another incarnation is registered.
           } else {
             later(
                 UNFENCED_WITHIN_MS,
@@ -252,7 +255,7 @@ final class SimulatedNode {
       int known = (int) image.appliedIndex();
       int end = world.metadata.end();
       if (end > known) {
-        // Entry by entry as a rule; a snapshot brings many at once.
+        // Entries usually arrive one at a time, but a snapshot delivers many at once.
         boolean jump = world.chance(150);
         int behind = world.isHealed() || jump ? 0 : world.random.nextInt(2);
         for (int index = jump ? end : known + 1; index <= end - behind; index++) {
@@ -298,7 +301,7 @@ final class SimulatedNode {
     disk.keySet().removeIf(key -> !present.contains(key) && isKnownGone(next, key));
   }
 
-  /** The partition is there, and this node is no replica of it. */
+  /** Returns whether the partition exists and this node is not one of its replicas. */
   private boolean isKnownGone(MetadataImage next, TopicIdPartition key) {
     TopicImage topic = next.topic(key.topicId());
     return topic != null && key.partition() < topic.partitions().size();
@@ -329,9 +332,9 @@ final class SimulatedNode {
     later(1 + world.random.nextInt(CLEANUP_MS), this::cleanUp);
   }
 
-  // ---- damaged logs: what ReplicaRepairs and OfflineReports do
+  // ---- corrupt logs: mirrors ReplicaRepairs and OfflineReports
 
-  /** Some records of a replica are found damaged. */
+  /** Simulates the detection of corrupt records in a replica. */
   void damage(SimulatedReplica replica, long fromOffset) {
     replica.lose(fromOffset);
     if (world.fault == ReplicationFault.CUTS_WHILE_IT_COUNTS) {
@@ -388,7 +391,7 @@ final class SimulatedNode {
       if (replica.isOffline()) {
         repair(replica, set);
       } else {
-        report(replica, false); // An older report has come after the newest.
+        report(replica, false); // An older report arrived after the newest one.
       }
       return;
     }
@@ -420,7 +423,7 @@ final class SimulatedNode {
 
   // ---- the in-sync replicas
 
-  /** One thing after the other, and each late. */
+  /** Delivers a message to the ISR manager, in order and after a random delay. */
   void tellKeeper(LongConsumer message) {
     keeperBusyUntil = Math.max(keeperBusyUntil, world.now() + world.random.nextInt(6));
     world.at(keeperBusyUntil, this, life, () -> message.accept(nowNanos()));
@@ -464,7 +467,9 @@ final class SimulatedNode {
     led = now;
   }
 
-  /** As {@code InSyncActor}: young nodes are given time where enough others are in sync. */
+  /**
+   * Mirrors the ISR actor: recently started nodes get time to settle if enough others are in sync.
+   */
   private Map<Integer, Long> settling(MetadataImage next, ReplicaSetImage set) {
     Map<Integer, Long> settling = new HashMap<>();
     lives.see(next, node -> !node.fenced(), nowNanos());
@@ -549,9 +554,9 @@ final class SimulatedNode {
     }
   }
 
-  // ---- the exchange
+  // ---- the replica fetch protocol
 
-  /** What a follower says of its log. */
+  /** The log position that a follower reports. */
   private record Position(
       int from,
       TopicIdPartition key,
@@ -680,7 +685,7 @@ final class SimulatedNode {
     }
   }
 
-  /** A leading replica of this node, or null. */
+  /** Returns a leader replica on this node, or null. */
   @Nullable SimulatedReplica leading(int which) {
     List<SimulatedReplica> leading =
         isServing()
@@ -691,7 +696,7 @@ final class SimulatedNode {
     return leading.isEmpty() ? null : leading.get(which % leading.size());
   }
 
-  /** The log of a partition on this node, whether or not it runs. */
+  /** Returns the log of a partition on this node, whether or not the node is running. */
   Optional<ModelLog> log(TopicIdPartition key) {
     SimulatedReplica replica = replicas.get(key);
     return replica != null

@@ -7,8 +7,8 @@ import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.TopicIdPartition;
 
 /**
- * The shell around one replica's core in one life of its node: what {@code ReplicaActor} does, in
- * virtual time. Its log outlives it.
+ * Drives one replica's core for one incarnation of its node, as {@code ReplicaActor} does, but in
+ * virtual time. The log outlives this object.
  */
 final class SimulatedReplica implements InSyncReports {
 
@@ -25,7 +25,7 @@ final class SimulatedReplica implements InSyncReports {
   private long flushTarget;
   private boolean offline;
 
-  /** First offset of what is damaged; the maximum where nothing is. */
+  /** The first corrupt offset, or {@code Long.MAX_VALUE} if there is none. */
   long firstLostOffset = Long.MAX_VALUE;
 
   SimulatedReplica(
@@ -55,24 +55,26 @@ final class SimulatedReplica implements InSyncReports {
     }
   }
 
-  /** A disk that fails: nothing of this replica answers until its node is started again. */
+  /** Simulates a disk failure. The replica is offline until its node restarts. */
   void fail() {
     offline = true;
     core.end(org.apache.kafka.common.protocol.Errors.KAFKA_STORAGE_ERROR, "the disk failed");
   }
 
-  /** Records from an offset on are found damaged: it is repaired while its node runs. */
+  /**
+   * Marks the records from an offset on as corrupt. The replica is repaired without a node restart.
+   */
   void lose(long fromOffset) {
     fail();
     firstLostOffset = fromOffset;
   }
 
-  /** Whether only another life of its node brings it back. */
+  /** Returns whether only a node restart can bring this replica back online. */
   boolean isDead() {
     return offline && firstLostOffset == Long.MAX_VALUE;
   }
 
-  /** What others see, then who waited for it. */
+  /** Publishes the replica's new state, and then notifies the waiters. */
   void changed() {
     if (offline) {
       return;
@@ -131,13 +133,13 @@ final class SimulatedReplica implements InSyncReports {
     }
   }
 
-  /** As the leader: a client's batch. */
+  /** Appends a client's batch as the leader. */
   void append(byte[]... values) {
     if (offline || core.refusal(-1, (short) -1) != null) {
       return;
     }
     if (node.world.chance(8)) {
-      return; // The disk was full: nothing of it remained.
+      return; // The disk was full, so nothing was appended.
     }
     long base =
         node.world.cleanup.compacts()
@@ -166,7 +168,7 @@ final class SimulatedReplica implements InSyncReports {
         });
   }
 
-  /** As the leader: a client has the oldest records deleted. */
+  /** Deletes the oldest records as the leader, as if a client had requested it. */
   void deleteRecords() {
     long start = log.logStartOffset();
     long kept = core.highWatermark() - start;
@@ -179,7 +181,10 @@ final class SimulatedReplica implements InSyncReports {
     }
   }
 
-  /** As a follower: an answer of the leader; true when there may be more to fetch at once. */
+  /**
+   * Handles a leader's response as a follower. Returns true if more data may be available
+   * immediately.
+   */
   boolean onLeaderAnswer(LeaderAnswer answer) {
     if (offline) {
       return false;

@@ -34,10 +34,10 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Two to four nodes that replicate a topic in virtual time, whose every fault follows from one
- * seed: lost, late, doubled, reordered and damaged messages, one-way cuts, pauses, killed processes
- * and crashed machines, failed and torn writes, clock jumps, late images, nodes fenced for nothing,
- * elections, partitions that are added and moved, a minimum of in-sync replicas that changes. In
+ * Simulates two to four nodes that replicate a topic in virtual time. One seed determines every
+ * fault: lost, delayed, duplicated, reordered and corrupt messages, one-way network partitions,
+ * pauses, killed processes, crashed machines, failed and torn writes, clock jumps, delayed images,
+ * spurious fencing, elections, added and moved partitions, and changes of the minimum ISR size. In
  * some runs every node also compacts its logs, purges tombstones and markers, and applies
  * retention.
  */
@@ -48,13 +48,13 @@ final class SimulatedReplication {
   private static final int HEALING_MS_MAX = 30_000;
   private static final int TRACE_LENGTH = 80;
 
-  /** Something that will happen; {@code node} is null for what is nobody's. */
+  /** A scheduled event. {@code node} is null if the event belongs to no node. */
   private record Event(
       long time, long order, @Nullable SimulatedNode node, int life, Runnable action) {}
 
   private record Link(int from, int to) {}
 
-  /** Something that happened; written out only if the run fails. */
+  /** A trace entry, which is formatted only if the run fails. */
   private record Traced(long time, String what, Object... about) {
     @Override
     public String toString() {
@@ -62,7 +62,7 @@ final class SimulatedReplication {
     }
   }
 
-  /** How bad it is, in thousandths, for this seed. */
+  /** The fault rates for this seed, in thousandths. */
   private record Rates(
       int loss,
       int duplication,
@@ -75,9 +75,10 @@ final class SimulatedReplication {
       int fence) {}
 
   /**
-   * Counts of what happened: a simulation in which nothing happens proves nothing.
+   * Event counts, which show that the simulation exercised something.
    *
-   * @param endedByLoss runs that ended early, as no replica was left that was known to have all
+   * @param endedByLoss the runs that ended early because no remaining replica was known to have all
+   *     committed records
    */
   record Happened(
       long acknowledged,
@@ -132,7 +133,8 @@ final class SimulatedReplication {
   private final boolean fsync;
 
   /**
-   * Whether logs are damaged instead of dying; in some runs, so that others stay what they were.
+   * Whether logs become corrupt instead of failing. Only some runs do this, so the others are
+   * unaffected.
    */
   private final boolean damages;
 
@@ -142,7 +144,7 @@ final class SimulatedReplication {
   private long order;
   private long nextValue;
 
-  /** Which partitions changed when, as one number. */
+  /** A hash of which partitions changed at which times. */
   private long path;
 
   private long isrChanges;
@@ -192,7 +194,7 @@ final class SimulatedReplication {
     }
   }
 
-  /** Runs until a promise was broken, or everything was healed and agrees. */
+  /** Runs until an invariant is violated, or until all faults are healed and the replicas agree. */
   void run() {
     try {
       create();
@@ -225,12 +227,12 @@ final class SimulatedReplication {
         lossAllowed ? 1 : 0);
   }
 
-  /** Two runs of one seed have the same, if they went the same way. */
+  /** Returns a value that is equal for two runs of one seed if they took the same path. */
   int fingerprint() {
     return Objects.hash(now, order, nextValue, path, random.nextLong());
   }
 
-  /** Nodes that were there once, and a topic: the life of the cluster before the seed. */
+  /** Creates the initial cluster state: previously registered nodes and a topic. */
   private void create() {
     List<Integer> replicas = new ArrayList<>();
     for (SimulatedNode node : nodes) {
@@ -302,7 +304,7 @@ final class SimulatedReplication {
   }
 
   /**
-   * @param about immutable
+   * @param about the details, which must be immutable
    */
   private void trace(String what, Object... about) {
     if (trace.size() == TRACE_LENGTH) {
@@ -342,7 +344,9 @@ final class SimulatedReplication {
     return cuts.contains(new Link(from, to));
   }
 
-  /** A client was told: by a future, which would keep what is thrown to itself. */
+  /**
+   * Checks an acknowledgement. The caller is a future's callback, which would swallow an exception.
+   */
   void acknowledged(TopicIdPartition key, SimulatedNode node, ModelLog.Batch batch) {
     try {
       checker.onAcknowledged(key, node.toString(), batch);
@@ -351,7 +355,7 @@ final class SimulatedReplication {
     }
   }
 
-  /** A connection ends with the process at either end of it. */
+  /** Sends a message. A connection closes when the process at either end stops. */
   void send(int from, SimulatedNode to, Runnable arrival) {
     if (!to.isUp() || isCut(from, to.id) || chance(rates.loss)) {
       return;
@@ -361,7 +365,7 @@ final class SimulatedReplication {
     }
   }
 
-  /** Records as they arrive: now and then cut off within a batch, or damaged. */
+  /** Returns the records as received: occasionally cut off within a batch, or corrupt. */
   MemoryRecords onTheWire(MemoryRecords records) {
     int size = records.sizeInBytes();
     if (size == 0) {
@@ -372,7 +376,7 @@ final class SimulatedReplication {
     if (chance(40)) {
       bytes.limit(random.nextInt(size));
     } else if (chance(10)) {
-      // In a record: offset and epoch of a batch are not under its checksum.
+      // Corrupt a record, because the checksum does not cover a batch's offset and epoch.
       int at = size - 1;
       bytes.put(at, (byte) ~bytes.get(at));
     }
@@ -380,10 +384,11 @@ final class SimulatedReplication {
   }
 
   /**
-   * Asks the metadata group. The question and the answer may be late or lost, the question doubled.
+   * Sends a command to the metadata quorum. The request and the response may be delayed or lost,
+   * and the request may be duplicated.
    *
-   * @param onDecided run when it is accepted, in the same moment
-   * @param onReply called once, with null when there was no answer in time
+   * @param onDecided runs at the moment when the command is accepted
+   * @param onReply called once, with null if the request timed out
    */
   <R extends MetadataReply> void submit(
       SimulatedNode node,
@@ -427,11 +432,11 @@ final class SimulatedReplication {
   }
 
   /**
-   * Now and then something happens to a proposal before it is decided: the set gets a partition, or
-   * one of those who are proposed is fenced, and unfenced by a message of the same life that was
-   * late.
+   * Occasionally changes the metadata before a proposal is processed: the set gets another
+   * partition, or a proposed node is fenced and then unfenced by a delayed message from the same
+   * incarnation.
    *
-   * @return how long the proposal takes longer, in milliseconds
+   * @return the additional delay of the proposal, in milliseconds
    */
   private int overtake(MetadataCommand.ChangeInSyncReplicas proposal) {
     if (!chance(30)) {
@@ -461,7 +466,7 @@ final class SimulatedReplication {
     return reply;
   }
 
-  // ---- what must hold
+  // ---- invariants
 
   private void onDecided(MetadataImage before, MetadataImage after) {
     for (ReplicaSetImage set : after.replicaSets().values()) {
@@ -477,7 +482,7 @@ final class SimulatedReplication {
         isrChanges++;
       }
       if (set.isr().isEmpty() && set.elr().isEmpty()) {
-        // The machines of all that had everything crashed: what follows may lack something.
+        // Every machine with all committed records crashed, so data may be lost from here on.
         if (fsync && !damaged) {
           throw new AssertionError("nobody has everything, though crashes cost nothing: " + set);
         }
@@ -502,12 +507,12 @@ final class SimulatedReplication {
     }
   }
 
-  /** Something happened to a partition; see {@link #fingerprint}. */
+  /** Records a change to a partition for the {@link #fingerprint}. */
   void note(TopicIdPartition key) {
     path = 31 * path + now + key.partition();
   }
 
-  /** A replica has shown more: whoever may be elected has it. */
+  /** Checks that every electable replica has the records that a replica has newly exposed. */
   void onCommitted(TopicIdPartition key) {
     note(key);
     int committed = checker.committed(key).size();
@@ -551,7 +556,7 @@ final class SimulatedReplication {
     }
   }
 
-  // ---- what goes wrong
+  // ---- fault injection
 
   private void scheduleChaos() {
     later(
@@ -629,7 +634,7 @@ final class SimulatedReplication {
     }
   }
 
-  /** Leadership of a set goes to and fro, faster than followers follow. */
+  /** Moves the leadership of a set back and forth faster than the followers can keep up. */
   private void handAround(int timesLeft) {
     List<ReplicaSetImage> sets = List.copyOf(metadata.image().replicaSets().values());
     ReplicaSetImage set = sets.get(random.nextInt(sets.size()));
@@ -649,7 +654,7 @@ final class SimulatedReplication {
     }
   }
 
-  /** It is noticed after a while that it is gone, and it comes back sooner or later than that. */
+  /** Fences a stopped node after a delay, and restarts it either before or after that. */
   private void onGone(SimulatedNode node) {
     later(random.nextInt(120), () -> fenceIfDown(node));
     int life = node.life();
@@ -676,7 +681,7 @@ final class SimulatedReplication {
     }
   }
 
-  /** A node that was fenced begins another life in the same process. */
+  /** Starts a new incarnation of a fenced node in the same process. */
   void restartSoon(SimulatedNode node) {
     int life = node.life();
     later(
@@ -690,7 +695,7 @@ final class SimulatedReplication {
         });
   }
 
-  /** What an operator may ask, or the sharding of leaders. */
+  /** Returns a command that an operator or the sharding of leaders might issue. */
   private MetadataCommand<?> byHand() {
     List<ReplicaSetImage> sets = List.copyOf(metadata.image().replicaSets().values());
     ReplicaSetImage set = sets.get(random.nextInt(sets.size()));
@@ -721,7 +726,7 @@ final class SimulatedReplication {
     };
   }
 
-  /** Up to four. */
+  /** Returns a command that adds a partition, up to a total of four. */
   private MetadataCommand<?> onePartitionMore(ReplicaSetImage set) {
     int partitions = metadata.image().topic(TOPIC).partitions().size();
     return new MetadataCommand.CreatePartitions(
@@ -812,7 +817,7 @@ final class SimulatedReplication {
         return;
       }
       if (difference == null) {
-        // Everything works again: what is written now is acknowledged as well.
+        // All faults are healed, so new writes must be acknowledged.
         probed = true;
         nodes.forEach(node -> {
           for (int i = 0; i < 8; i++) {
@@ -829,7 +834,7 @@ final class SimulatedReplication {
     }
   }
 
-  /** Why not all replicas agree, or null. */
+  /** Returns a description of how the replicas differ, or null if they agree. */
   private @Nullable String difference() {
     for (TopicImage topic : metadata.image().topicsById().values()) {
       for (PartitionImage partition : topic.partitions()) {

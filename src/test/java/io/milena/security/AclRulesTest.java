@@ -42,7 +42,7 @@ class AclRulesTest {
   }
 
   @Test
-  void theRuleThatDecidesIsNamed() {
+  void reportsTheDecidingRule() {
     Acl allow = allow(AclOperation.READ, PatternType.PREFIXED, "ord");
     Acl deny =
         rule(AclPermissionType.DENY, AclOperation.ALL, PatternType.LITERAL, "orders-of-others");
@@ -55,7 +55,7 @@ class AclRulesTest {
   }
 
   @Test
-  void toReadIsToDescribeButNotToReadIsNotToHide() {
+  void allowReadImpliesDescribeButDenyReadDoesNotDenyDescribe() {
     assertThat(
             decide(
                     AclOperation.DESCRIBE,
@@ -85,9 +85,11 @@ class AclRulesTest {
         .isEqualTo(new Decision.SuperUser());
   }
 
-  /** Against KIP-11, KIP-290 and KIP-679 taken literally: every rule is looked at. */
+  /**
+   * Compares with a literal implementation of KIP-11, KIP-290 and KIP-679 that checks every rule.
+   */
   @Test
-  void decidesAsEveryRuleTakenForItself() {
+  void matchesNaiveEvaluationOfEveryRule() {
     int allowed = 0;
     for (int seed = 0; seed < 3_000; seed++) {
       Random random = new Random(seed);
@@ -124,7 +126,7 @@ class AclRulesTest {
           AclOperation.ALTER_CONFIGS,
           AclOperation.DESCRIBE_CONFIGS);
 
-  /** Up to three letters, of which rules have a and b only, and two of them at most. */
+  /** Resource names of up to three letters. Rules use at most two letters, and only a and b. */
   private static final List<String> NAMES = names();
 
   private static List<String> names() {
@@ -134,7 +136,7 @@ class AclRulesTest {
         names.add(names.get(i) + letter);
       }
     }
-    names.set(0, "*z"); // which a rule for what begins with * is about
+    names.set(0, "*z"); // matches a prefixed rule for "*"
     return names;
   }
 
@@ -214,7 +216,7 @@ class AclRulesTest {
     "0.0.0.0/0, false",
     "::/129, false"
   })
-  void aHostIsAnAddressHoweverItIsSpelt(String host, boolean applies) {
+  void matchesHostAddressInAnyNotation(String host, boolean applies) {
     Acl deny =
         new Acl(
             ResourceType.TOPIC,

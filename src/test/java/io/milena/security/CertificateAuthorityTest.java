@@ -26,7 +26,7 @@ final class CertificateAuthorityTest {
       CertificateAuthority.create("Cluster of a test", NOW, YEAR.multipliedBy(10));
 
   @Test
-  void whatItIssuesIsTrustedByWhoTrustsIt() throws Exception {
+  void issuedCertificatesAreTrustedByClientsThatTrustTheCa() throws Exception {
     Identity issued = authority.issue("A node", Set.of("localhost"), NOW, YEAR);
 
     check(issued, authority.certificate(), NOW.plus(YEAR).minusSeconds(1));
@@ -39,7 +39,7 @@ final class CertificateAuthorityTest {
   }
 
   @Test
-  void aNodeIsNoAuthority() throws Exception {
+  void nodeCertificateCannotActAsCa() throws Exception {
     Identity node = authority.issue("A node", Set.of("localhost"), NOW, YEAR);
     Identity byNode =
         new CertificateAuthority(node.chain().getFirst(), node.key())
@@ -63,7 +63,7 @@ final class CertificateAuthorityTest {
   }
 
   @Test
-  void oldAndNewCertificateOfAnAuthorityTrustWhatBothIssue() throws Exception {
+  void oldAndNewCaCertificatesValidateCertificatesIssuedByEither() throws Exception {
     CertificateAuthority renewed = authority.renewed(NOW.plus(YEAR), Duration.ofDays(30_000));
     Identity before = authority.issue("A node", Set.of("localhost"), NOW, YEAR.multipliedBy(2));
     Identity after = renewed.issue("A node", Set.of("localhost"), NOW, YEAR.multipliedBy(2));
@@ -74,7 +74,7 @@ final class CertificateAuthorityTest {
   }
 
   @Test
-  void keysAndCertificatesAreReadAsTheyWereWritten() throws Exception {
+  void keysAndCertificatesRoundTrip() throws Exception {
     Identity issued = authority.issue("A node", Set.of("localhost"), NOW, YEAR);
     String text = Pem.of(issued.key()) + Pem.of(issued.chain());
 

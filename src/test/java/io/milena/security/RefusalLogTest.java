@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 import org.slf4j.LoggerFactory;
 
-@Isolated // other tests have refusals, too
+@Isolated // Other tests also log authorization failures.
 class RefusalLogTest {
 
   private final Logger logger = (Logger) LoggerFactory.getLogger("milena.authorizer");
@@ -69,7 +69,7 @@ class RefusalLogTest {
   }
 
   @Test
-  void aRefusalIsToldOnceAMinute() {
+  void logsDenialOncePerMinute() {
     refuse("ana", "orders");
     refuse("ana", "orders");
     refuse("ana", "payments");
@@ -85,7 +85,7 @@ class RefusalLogTest {
   }
 
   @Test
-  void whoeverTriesManyNamesDoesNotFillTheDisk() {
+  void limitsLoggingOfDenialsForManyNames() {
     for (int i = 0; i < 5_000; i++) {
       refuse("mallory", "guess-" + i);
     }

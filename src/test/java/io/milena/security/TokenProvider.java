@@ -11,10 +11,10 @@ import org.jose4j.jws.JsonWebSignature;
 import org.jose4j.jwt.JwtClaims;
 import org.jose4j.lang.JoseException;
 
-/** An OAuth provider with a key of its own, under the same id as that of every other. */
+/** An OAuth provider for tests. Each instance has its own key, but all use the same key id. */
 public final class TokenProvider {
 
-  /** What its tokens say of who made them. */
+  /** The issuer claim of the tokens. */
   public static final String ISSUER = "tests";
 
   private final RsaJsonWebKey key;
@@ -25,7 +25,7 @@ public final class TokenProvider {
   }
 
   /**
-   * Writes its public key into a directory; the value of {@code
+   * Writes the public key to a directory and returns the value for {@code
    * sasl.oauthbearer.jwks.endpoint.url}.
    */
   public String publish(Path directory) throws IOException {
@@ -35,9 +35,9 @@ public final class TokenProvider {
   }
 
   /**
-   * A signed token of user ana.
+   * Returns a signed token for user ana.
    *
-   * @param minutes until it expires; negative for one that has
+   * @param minutes the time until the token expires; negative for an expired token
    */
   public String token(String audience, int minutes) throws JoseException {
     JwtClaims claims = new JwtClaims();

@@ -74,7 +74,7 @@ class BatchValidatorTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"none", "gzip", "snappy", "lz4", "zstd"})
-  void soundBatchStaysByteForByte(String compression) {
+  void validBatchIsUnchanged(String compression) {
     MemoryRecords records =
         Batches.batch().compressed(Compression.of(compression).build()).of(records(20));
     byte[] before = Batches.copyOf(records);
@@ -112,7 +112,7 @@ class BatchValidatorTest {
   }
 
   @Test
-  void emptyTruncatedAndOverlongBatchesAreRefused() {
+  void rejectsEmptyTruncatedAndOverlongBatches() {
     assertThat(rejected(validate(MemoryRecords.EMPTY)).error()).isEqualTo(Errors.INVALID_RECORD);
     byte[] whole = Batches.copyOf(Batches.batch().of(records(3)));
     for (int length = 1; length < whole.length; length++) {
@@ -121,9 +121,9 @@ class BatchValidatorTest {
     }
   }
 
-  /** As by Kafka. Programs that copy batches as they are may cut the next one off anywhere. */
+  /** Kafka does the same. Tools that copy raw batches may cut off the next batch at any byte. */
   @Test
-  void whatFollowsABatchAndIsNoneIsIgnored() {
+  void ignoresTrailingPartialBatch() {
     byte[] whole = Batches.copyOf(Batches.batch().of(records(3)));
     byte[] two = Arrays.copyOf(whole, 2 * whole.length);
     System.arraycopy(whole, 0, two, whole.length, whole.length);
@@ -147,7 +147,7 @@ class BatchValidatorTest {
   }
 
   @Test
-  void largeBatchIsRefusedWithItsSize() {
+  void rejectsOversizedBatchAndReportsItsSize() {
     AppendOutcome.Rejected rejected =
         rejected(
             validate(
@@ -166,7 +166,7 @@ class BatchValidatorTest {
   }
 
   @Test
-  void headerThatContradictsItselfIsInvalid() {
+  void rejectsInconsistentHeader() {
     MemoryRecords sound = Batches.batch().by(5, 0, 0).of(records(3));
     int[] fields = {
       BatchLayout.RECORD_COUNT + 3,
@@ -206,7 +206,7 @@ class BatchValidatorTest {
   }
 
   @Test
-  void recordsThatAreNotAsTheHeaderSaysAreInvalid() {
+  void rejectsRecordsThatDoNotMatchHeader() {
     MemoryRecords sound = Batches.batch().of(records(3));
     int firstLength = BatchLayout.HEADER_BYTES;
     assertThat(rejected(validate(changed(sound, firstLength, 2, true))).error())
@@ -218,7 +218,7 @@ class BatchValidatorTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"none", "lz4", "zstd"})
-  void timestampsOutsideOfTheLimitsAreNamedRecordByRecord(String compression) {
+  void reportsOutOfRangeTimestampsPerRecord(String compression) {
     MemoryRecords records =
         Batches.batch()
             .compressed(Compression.of(compression).build())
@@ -250,7 +250,7 @@ class BatchValidatorTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"none", "gzip", "snappy", "lz4", "zstd"})
-  void compactedTopicNamesRecordsWithoutKey(String compression) {
+  void compactedTopicReportsRecordsWithoutKey(String compression) {
     MemoryRecords records =
         Batches.batch()
             .compressed(Compression.of(compression).build())
@@ -265,10 +265,12 @@ class BatchValidatorTest {
     valid(validate(records));
   }
 
-  /** Copies of batches have attributes that another log gave them: they say nothing here. */
+  /**
+   * A copied batch can carry attributes that another log set, which are meaningless in this log.
+   */
   @ParameterizedTest
   @ValueSource(strings = {"none", "gzip"})
-  void attributesThatAreNotTheProducersAreTakenOff(String compression) {
+  void clearsAttributesThatProducersMayNotSet(String compression) {
     byte[] sound =
         Batches.copyOf(
             Batches.batch().compressed(Compression.of(compression).build()).of(records(3)));
@@ -308,7 +310,7 @@ class BatchValidatorTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"none", "lz4"})
-  void wrongMaximumTimestampIsMended(String compression) {
+  void correctsWrongMaximumTimestamp(String compression) {
     MemoryRecords sound =
         Batches.batch().compressed(Compression.of(compression).build()).of(records(3));
     MemoryRecords records = changed(sound, BatchLayout.MAX_TIMESTAMP + 7, 64, true);
@@ -350,7 +352,9 @@ class BatchValidatorTest {
     }
   }
 
-  /** A batch whose header is that of a plain one, and whose records are these bytes compressed. */
+  /**
+   * Returns a batch with the header of {@code plain} and the compressed {@code records} as payload.
+   */
   private static MemoryRecords packed(MemoryRecords plain, String compression, byte[] records) {
     Compression type = Compression.of(compression).build();
     ByteBufferOutputStream packed = new ByteBufferOutputStream(512);
@@ -377,7 +381,7 @@ class BatchValidatorTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"gzip", "snappy", "lz4", "zstd"})
-  void garbageUnderASoundChecksumIsRefusedAndNamed(String compression) {
+  void rejectsAndReportsGarbageWithValidChecksum(String compression) {
     byte[] header = Batches.copyOf(Batches.batch().by(77, 0, 12).of(records(3)));
     ByteBuffer batch = ByteBuffer.allocate(BatchLayout.HEADER_BYTES + 100);
     byte[] garbage = new byte[100];
@@ -397,7 +401,7 @@ class BatchValidatorTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"gzip", "snappy", "lz4", "zstd"})
-  void compressedRecordsThatAreNotAsTheHeaderSaysAreInvalid(String compression) {
+  void rejectsCompressedRecordsThatDoNotMatchHeader(String compression) {
     MemoryRecords plain = Batches.batch().of(records(3));
     byte[] sound = recordBytes(plain);
     valid(validate(packed(plain, compression, sound)));
@@ -419,7 +423,7 @@ class BatchValidatorTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"none", "gzip", "snappy", "lz4", "zstd"})
-  void recordsOfAnySizeAreWalkedWhereverTheUnpackerCutsThem(String compression) {
+  void parsesRecordsOfAnySizeAcrossDecompressionChunks(String compression) {
     Random random = new Random(11);
     List<SimpleRecord> all = new ArrayList<>();
     for (int size = 0; size < 300_000; size = size * 2 + random.nextInt(40)) {
@@ -445,8 +449,8 @@ class BatchValidatorTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"gzip", "lz4", "zstd", "snappy"})
-  void batchThatUnpacksToTooMuchIsRefused(String compression) {
-    // 272 MiB of zeros: 100 KB to 13 MB packed.
+  void rejectsBatchThatIsTooLargeWhenDecompressed(String compression) {
+    // 272 MiB of zeros compress to between 100 KB and 13 MB.
     SimpleRecord[] zeros = new SimpleRecord[272];
     Arrays.fill(zeros, new SimpleRecord(NOW, new byte[1], new byte[1 << 20]));
     MemoryRecords bomb = Batches.batch().compressed(Compression.of(compression).build()).of(zeros);
@@ -461,7 +465,7 @@ class BatchValidatorTest {
   }
 
   @Test
-  void snappyChunkThatClaimsGigabytesIsRefusedUnread() {
+  void rejectsSnappyChunkThatClaimsGigabytesWithoutReadingIt() {
     MemoryRecords sound =
         Batches.batch().compressed(Compression.of("snappy").build()).of(records(9));
     ByteBuffer buffer = ByteBuffer.wrap(Batches.copyOf(sound));

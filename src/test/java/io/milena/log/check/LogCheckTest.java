@@ -32,7 +32,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Damage of every kind, found and mended. */
+/** Tests the detection and repair of every kind of log corruption. */
 class LogCheckTest {
 
   private static final TopicPartition PARTITION = new TopicPartition("orders", 0);
@@ -77,7 +77,7 @@ class LogCheckTest {
         state);
   }
 
-  /** As a node does after a clean stop. */
+  /** Reopens the log as a node does after a clean shutdown. */
   private PartitionLog reopen() {
     return open(new OpenState(END, 0, true)).log();
   }
@@ -132,7 +132,7 @@ class LogCheckTest {
   }
 
   @Test
-  void aSoundLogHasNoFindings() throws Exception {
+  void validLogHasNoFindings() throws Exception {
     LogCondition found = LogCheck.check(directory);
     assertThat(found.findings()).isEmpty();
     assertThat(found.sound()).isTrue();
@@ -147,7 +147,7 @@ class LogCheckTest {
   }
 
   @Test
-  void aTornEndBelowTheRecoveryPointIsNamedAndCutOnlyOnDemand() throws Exception {
+  void tornTailBelowRecoveryPointIsReportedAndTruncatedOnlyOnDemand() throws Exception {
     Path last = file(baseOffsets().getLast(), LogFiles.LOG);
     cutFile(last, 10);
 
@@ -164,7 +164,7 @@ class LogCheckTest {
   }
 
   @Test
-  void aTornEndThatWasNotFlushedIsLeftToTheNextStart() throws Exception {
+  void unflushedTornTailIsLeftToRecovery() throws Exception {
     Files.delete(root.resolve(LogDirectory.CLEAN_SHUTDOWN));
     checkpoint(baseOffsets().getLast());
     Path last = file(baseOffsets().getLast(), LogFiles.LOG);
@@ -176,7 +176,7 @@ class LogCheckTest {
   }
 
   @Test
-  void aFlippedBitAnywhereIsFoundAndACutKeepsAllThatIsBeforeIt() throws Exception {
+  void detectsAnyFlippedBitAndTruncationKeepsEarlierBatches() throws Exception {
     long seed = 20_261_121;
     Random random = new Random(seed);
     Path sound = root.resolve("sound");
@@ -217,7 +217,7 @@ class LogCheckTest {
   }
 
   @Test
-  void whatIsSoundBehindTheDamageIsCounted() throws Exception {
+  void countsValidDataAfterCorruption() throws Exception {
     Path first = file(0, LogFiles.LOG);
     flip(first, 70);
     LogCondition found = LogCheck.check(directory);
@@ -230,7 +230,7 @@ class LogCheckTest {
   }
 
   @Test
-  void missingSegmentsAreNamedByTheirOffsets() throws Exception {
+  void reportsMissingSegmentsByOffset() throws Exception {
     List<Long> bases = baseOffsets();
     Files.delete(file(bases.get(1), LogFiles.LOG));
     LogCondition middle = LogCheck.check(directory);
@@ -261,7 +261,7 @@ class LogCheckTest {
   }
 
   @Test
-  void wrongIndexesAreFoundAndMadeAnew() throws Exception {
+  void detectsAndRebuildsWrongIndexes() throws Exception {
     List<Long> bases = baseOffsets();
     flip(file(bases.get(0), LogFiles.OFFSET_INDEX), 7);
     cutFile(file(bases.get(1), LogFiles.TIME_INDEX), 1);
@@ -285,7 +285,7 @@ class LogCheckTest {
   }
 
   @Test
-  void damagedEpochsAreMadeAnewFromTheBatches() throws Exception {
+  void rebuildsCorruptLeaderEpochsFromBatches() throws Exception {
     Path epochs = directory.resolve(LogLoader.EPOCHS_FILE);
     LeaderEpochHistory before = CheckpointFile.readEpochs(epochs);
     for (String content : List.of("rubbish", "0\n1\n7 0\n", "")) {
@@ -299,7 +299,7 @@ class LogCheckTest {
   }
 
   @Test
-  void aDamagedProducerSnapshotIsRemoved() throws Exception {
+  void removesCorruptProducerSnapshot() throws Exception {
     Path snapshot = directory.resolve(LogFiles.prefix(END) + LogFiles.PRODUCER_SNAPSHOT);
     flip(snapshot, 3);
     LogCondition found = LogCheck.check(directory);
@@ -310,7 +310,7 @@ class LogCheckTest {
   }
 
   @Test
-  void leftoversAndAMissingTopicIdAreNoted() throws Exception {
+  void reportsLeftoverFilesAndMissingTopicId() throws Exception {
     Files.delete(directory.resolve(PartitionMetadataFile.NAME));
     Files.createFile(directory.resolve(LogFiles.prefix(7) + LogFiles.LOG + LogFiles.CLEANED));
     LogCondition found = LogCheck.check(directory);

@@ -31,7 +31,7 @@ class KeyOffsetMapTest {
   }
 
   @Test
-  void fullMapTakesNoNewKeyButNewerOffsets() {
+  void fullMapRejectsNewKeysButUpdatesOffsets() {
     KeyOffsetMap map = new KeyOffsetMap(10 * 24);
     int accepted = 0;
     while (map.put(key(accepted), accepted)) {

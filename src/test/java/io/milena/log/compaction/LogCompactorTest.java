@@ -46,7 +46,7 @@ class LogCompactorTest {
 
   @TempDir Path temporary;
 
-  /** Ends the run as a kill would: nothing after it happens. */
+  /** Aborts the compaction as if the process had been killed. */
   private static final class Killed extends RuntimeException {}
 
   /** Counts steps, and ends the run before one of them. */
@@ -117,9 +117,7 @@ class LogCompactorTest {
     return new CompactionLog(Files.createTempDirectory(temporary, "log"));
   }
 
-  /**
-   * A log of random batches, transactions and rolls; some transactions are still open at its end.
-   */
+  /** Returns a log of random batches, transactions and rolls, with some transactions still open. */
   private CompactionLog randomLog(Random random) throws IOException {
     CompactionLog log = newLog();
     Compression[] compressions = {
@@ -197,7 +195,7 @@ class LogCompactorTest {
     assertThat(CompactionLog.table(records, log.abortedOffsets))
         .as(run)
         .isEqualTo(CompactionLog.table(log.written, log.abortedOffsets));
-    // An aborted record that is still there must still be known as aborted.
+    // An aborted record that survives compaction must still be marked as aborted.
     Set<Long> stillAborted = new HashSet<>();
     records.stream()
         .filter(record -> log.abortedOffsets.contains(record.offset()))
@@ -228,7 +226,7 @@ class LogCompactorTest {
   }
 
   @Test
-  void killedAtAnyStepALogMeansTheSameAndCanBeCompactedAgain() throws Exception {
+  void killAtAnyStepPreservesContentsAndAllowsRecompaction() throws Exception {
     int kills = 0;
     for (long seed = 1; seed <= 2; seed++) {
       CompactionLog log = randomLog(new Random(seed));
@@ -268,7 +266,7 @@ class LogCompactorTest {
   }
 
   @Test
-  void abortMarkerBehindTheCompactedPartCounts() throws Exception {
+  void honorsAbortMarkerAfterCompactedRange() throws Exception {
     CompactionLog log = newLog();
     append(log, "a", "1");
     log.append(
@@ -295,7 +293,7 @@ class LogCompactorTest {
   }
 
   @Test
-  void smallMapCleansAsFarAsItReachesAndGoesOnFromThere() throws Exception {
+  void smallOffsetMapCompactsIncrementally() throws Exception {
     int full = 0;
     for (long seed = 100; seed < 114; seed++) {
       CompactionLog log = randomLog(new Random(seed));
@@ -316,7 +314,7 @@ class LogCompactorTest {
   }
 
   @Test
-  void tombstonesAndMarkersGoAfterTheirDeleteHorizon() throws Exception {
+  void removesTombstonesAndMarkersAfterDeleteHorizon() throws Exception {
     CompactionLog log = newLog();
     append(log, "a", "1");
     append(log, "a", null);
@@ -379,7 +377,7 @@ class LogCompactorTest {
   }
 
   @Test
-  void smallSegmentsBecomeOne() throws Exception {
+  void mergesSmallSegments() throws Exception {
     CompactionLog log = newLog();
     for (int i = 0; i < 30; i++) {
       append(log, "key" + i % 3, "v" + i);
@@ -394,7 +392,7 @@ class LogCompactorTest {
   }
 
   @Test
-  void damagedSegmentIsNotCompactedAndNothingIsLost() throws Exception {
+  void corruptSegmentIsNotCompactedAndNothingIsLost() throws Exception {
     CompactionLog log = newLog();
     append(log, "a", "1");
     append(log, "a", "2");

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class ThrottledPaceTest {
 
-  /** A clock that moves on by 50 µs each time somebody looks. */
+  /** A clock that advances by 50 µs on every read. */
   private static final class SteppingClock implements Clock {
     private long nanos;
 
@@ -25,7 +25,7 @@ class ThrottledPaceTest {
   }
 
   @Test
-  void waitsUntilTheBytesArePaidFor() {
+  void delaysInProportionToBytes() {
     SteppingClock clock = new SteppingClock();
     ThrottledPace pace = new ThrottledPace(clock, 1_000_000);
     long begun = clock.monotonicNanos();
@@ -36,8 +36,8 @@ class ThrottledPaceTest {
   }
 
   @Test
-  void anotherLimitHoldsForWhoWaitsAlready() throws InterruptedException {
-    // A real clock: at 1 byte/s the first run would take 30 years, and it is over at once.
+  void changedLimitAppliesToWaitingThread() throws InterruptedException {
+    // Uses a real clock. At 1 byte/s the first run would take 30 years, but it must end promptly.
     ThrottledPace pace = new ThrottledPace(Clock.system(), 1);
     CountDownLatch begun = new CountDownLatch(1);
     Thread waiting =

@@ -32,7 +32,7 @@ class ProducerSnapshotsTest {
   }
 
   @Test
-  void bytesAreKafkas() {
+  void snapshotUsesKafkasFormat() {
     byte[] bytes =
         ProducerSnapshots.encode(
                 List.of(
@@ -70,7 +70,7 @@ class ProducerSnapshotsTest {
   }
 
   @Test
-  void damagedSnapshotIsDeletedAndTheOneBeforeIsLoaded() throws Exception {
+  void deletesCorruptSnapshotAndLoadsPreviousOne() throws Exception {
     appendOne();
     snapshots.take(states, true);
     appendOne();

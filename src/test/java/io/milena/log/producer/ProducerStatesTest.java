@@ -69,7 +69,7 @@ class ProducerStatesTest {
   }
 
   @Test
-  void batchWithoutProducerIdIsNotLookedAt() {
+  void batchWithoutProducerIdIsNotChecked() {
     append(Batches.batch().ofCount(3));
     assertThat(states.size()).isZero();
     assertThat(states.endOffset()).isEqualTo(3);
@@ -97,11 +97,11 @@ class ProducerStatesTest {
   }
 
   /**
-   * After a change of leaders a client sent more than five batches to the next one before the last
-   * one had answered for older ones; it sent those again until their time was over.
+   * After a leader change, a client sent more than five batches to the new leader before the old
+   * leader had responded to older ones. It then retried the older batches until they timed out.
    */
   @Test
-  void olderBatchesAreInTheLogToo() {
+  void treatsOlderBatchesAsAlreadyWritten() {
     for (int i = 0; i < 8; i++) {
       append(data(0, 10 + i * 2, 2));
     }
@@ -183,7 +183,7 @@ class ProducerStatesTest {
 
   /** KIP-890. */
   @Test
-  void aTransactionBeginsOnceItsCoordinatorHasAgreed() {
+  void transactionBeginsAfterCoordinatorVerification() {
     MemoryRecords first = transactional(PID, 0, 1);
     long question = question(check(first));
     assertThat(question(check(first))).as("the same question").isEqualTo(question);
@@ -194,9 +194,9 @@ class ProducerStatesTest {
     assertThat(check(transactional(PID, 1, 1))).as("the transaction is open").isNull();
   }
 
-  /** Clients send up to five batches without waiting for an answer to the first. */
+  /** Clients send up to five batches without waiting for the response to the first. */
   @Test
-  void batchesBehindOneThatTheCoordinatorIsAskedAboutAskAsWell() {
+  void batchesAfterPendingVerificationAlsoRequireVerification() {
     append(transactional(PID, 0, 3));
     append(Batches.marker(0, PID, 1, 0, ControlRecordType.COMMIT));
     MemoryRecords first = Batches.batch().by(PID, 1, 0).transactional().ofCount(2);
@@ -207,9 +207,9 @@ class ProducerStatesTest {
     assertThat(check(states, verified(question), second)).isNull();
   }
 
-  /** Any sequence is taken from an unknown producer: the first batch would be lost ever after. */
+  /** An unknown producer may start at any sequence, so an overtaken first batch would be lost. */
   @Test
-  void ofAnUnknownProducerTheBatchThatCameFirstIsWrittenFirst() {
+  void writesFirstBatchOfUnknownProducerFirst() {
     MemoryRecords first = transactional(PID, 0, 2);
     MemoryRecords second = transactional(PID, 2, 2);
     long question = question(check(first));
@@ -219,7 +219,7 @@ class ProducerStatesTest {
     assertThat(check(states, verified(question), first)).isNull();
   }
 
-  /** With KIP-890 it begins anew with each transaction. */
+  /** With KIP-890, the sequence restarts with each transaction. */
   @Test
   void aProducerWithAnEpochPerTransactionBeginsWithItsFirstBatch() {
     MemoryRecords second = transactional(PID, 1, 1);
@@ -232,7 +232,7 @@ class ProducerStatesTest {
   }
 
   @Test
-  void aProducerThatIsReplacedDoesNotMakeThatForgotten() {
+  void replacingProducerDoesNotClearFirstBatchRequirement() {
     MemoryRecords second = Batches.batch().by(PID, 1, 2).transactional().ofCount(2);
     question(check(Batches.batch().by(PID, 1, 0).transactional().ofCount(2)));
     question(check(transactional(PID, 5, 1)));
@@ -241,9 +241,9 @@ class ProducerStatesTest {
         .isEqualTo(Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
   }
 
-  /** What was asked for one transaction must not let a late batch into the next. */
+  /** The verification of one transaction must not admit a late batch into the next. */
   @Test
-  void anAnswerIsGoodUntilTheNextMarker() {
+  void verificationIsValidUntilNextMarker() {
     long question = question(check(transactional(PID, 0, 1)));
     append(Batches.marker(0, PID, 0, 0, ControlRecordType.ABORT));
     assertThat(question(check(states, verified(question), transactional(PID, 0, 1))))
@@ -252,7 +252,7 @@ class ProducerStatesTest {
 
   /** Older clients have one epoch for all their transactions, and offsets have no sequence. */
   @Test
-  void aCoordinatorDoesNotBeginATransactionAnewThatHasEndedSinceItAsked() {
+  void coordinatorDoesNotReopenTransactionThatEndedSinceVerification() {
     MemoryRecords offsets = transactional(PID, 0, 1);
     AppendOrigin asked = AppendOrigin.within(states.expectTransaction(PID, (short) 0));
     assertThat(check(states, asked, offsets)).isNull();
@@ -262,7 +262,7 @@ class ProducerStatesTest {
 
   /** KIP-1228: markers have the epoch of the producer's next transaction. */
   @Test
-  void aLateMarkerLeavesTheNextTransactionAlone() {
+  void lateMarkerDoesNotAffectNextTransaction() {
     append(transactional(PID, 0, 1));
     MemoryRecords marker = Batches.marker(0, PID, 1, 0, ControlRecordType.COMMIT);
     assertThat(check(states, AppendOrigin.COORDINATOR_OF_EPOCHS, marker)).isNull();
@@ -298,7 +298,7 @@ class ProducerStatesTest {
   }
 
   @Test
-  void silentProducersExpireUnlessTheyHaveAnOpenTransaction() {
+  void idleProducersExpireUnlessTheyHaveAnOpenTransaction() {
     append(data(0, 0, 1));
     append(transactional(7, 0, 1));
     states.removeExpired(999, 1_000);
@@ -326,9 +326,9 @@ class ProducerStatesTest {
     assertThat(loaded.endOffset()).isEqualTo(6);
   }
 
-  /** Else a client that sends an older one again after a restart has it in the log twice. */
+  /** Otherwise, an older batch that a client retries after a restart would be written twice. */
   @Test
-  void allBatchesThatAreKnownSurviveSnapshots() {
+  void allTrackedBatchesSurviveSnapshots() {
     for (int i = 0; i < 8; i++) {
       append(data(0, 10 + i * 2, 2));
     }
@@ -346,9 +346,11 @@ class ProducerStatesTest {
     }
   }
 
-  /** What is left must be what it was before, or be given up for a replay. */
+  /**
+   * Truncation must either restore the earlier state exactly or discard it and require a replay.
+   */
   @Test
-  void truncationGoesBackToAnEarlierState() {
+  void truncationRestoresEarlierState() {
     int known = 0;
     for (long seed = 1; seed <= 300; seed++) {
       Random random = new Random(seed);
@@ -374,7 +376,7 @@ class ProducerStatesTest {
           AppendOutcome outcome = check(real, AppendOrigin.CLIENT, batch);
           AppendOutcome truth = check(expected, AppendOrigin.CLIENT, batch);
           if (outcome instanceof AppendOutcome.Duplicate(long base, long last, _) && base < 0) {
-            // Where it is has been forgotten meanwhile; that it is there has not.
+            // The batch's offset is no longer tracked, but it is still detected as a duplicate.
             assertThat(truth).isInstanceOf(AppendOutcome.Duplicate.class);
             assertThat(last).isGreaterThanOrEqualTo(((AppendOutcome.Duplicate) truth).lastOffset());
           } else {
@@ -386,7 +388,7 @@ class ProducerStatesTest {
     assertThat(known).isGreaterThan(150);
   }
 
-  /** What a producer sent, kept whole: the naive truth. */
+  /** A naive reference model that stores every batch that a producer sent. */
   private static final class Model {
     record Sent(int sequence, int count, long offset) {}
 

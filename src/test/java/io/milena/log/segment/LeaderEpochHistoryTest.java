@@ -37,7 +37,7 @@ class LeaderEpochHistoryTest {
   }
 
   @Test
-  void laterKnowledgeReplacesWhatContradictsIt() {
+  void laterEntryReplacesConflictingEntries() {
     assertThat(HISTORY.with(7, 35)).isSameAs(HISTORY);
     assertThat(HISTORY.with(8, 20).entries()).containsExactly(new Entry(2, 10), new Entry(8, 20));
   }
@@ -53,7 +53,7 @@ class LeaderEpochHistoryTest {
   }
 
   @Test
-  void fileIsKafkas(@TempDir Path directory) throws Exception {
+  void checkpointUsesKafkasFormat(@TempDir Path directory) throws Exception {
     Path file = directory.resolve("leader-epoch-checkpoint");
     CheckpointFile.writeEpochs(file, HISTORY);
     assertThat(Files.readAllLines(file)).isEqualTo(List.of("0", "3", "2 10", "4 20", "7 30"));

@@ -81,7 +81,7 @@ class TransactionIndexTest {
   }
 
   @Test
-  void tornTailIsCutAndReported() throws Exception {
+  void tornTailIsTruncatedAndReported() throws Exception {
     filled().close();
     byte[] bytes = Files.readAllBytes(file());
     Files.write(file(), java.util.Arrays.copyOf(bytes, bytes.length - 1));

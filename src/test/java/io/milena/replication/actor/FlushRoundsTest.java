@@ -23,7 +23,7 @@ class FlushRoundsTest {
   }
 
   @Test
-  void whatComesWhileARoundRunsSharesTheNext() {
+  void flushesRequestedDuringRoundShareNextRound() {
     flush("a");
     flush("b");
     flush("c");
@@ -66,7 +66,7 @@ class FlushRoundsTest {
   }
 
   @Test
-  void aFlushThatFailsEndsItsPartOfTheRound() {
+  void failedFlushCompletesItsPartOfTheRound() {
     rounds
         .forReplica()
         .execute(() -> {

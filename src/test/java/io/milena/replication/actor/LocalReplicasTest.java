@@ -63,7 +63,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Replicas that come, change their set and go as the images of node 1 say. */
+/** Tests that replicas are created, moved between sets and removed according to node 1's images. */
 @Timeout(120)
 class LocalReplicasTest {
 
@@ -102,7 +102,7 @@ class LocalReplicasTest {
     awaitTrue(() -> hasRole(ReplicaRole.LEADER, 3));
   }
 
-  /** A life of the node, which knows of no topic yet. */
+  /** Starts an incarnation of the node, with no topics yet. */
   private void open() {
     openUnregistered();
     apply(node(1), node(2));
@@ -147,7 +147,7 @@ class LocalReplicasTest {
     open();
   }
 
-  /** What happens to the directory of a node that does not run. */
+  /** An action on the directory of a stopped node. */
   private interface WhileDown {
     void run() throws IOException;
   }
@@ -156,7 +156,7 @@ class LocalReplicasTest {
   void stop() {
     testKit.shutdownTestKit();
     threads.shutdownNow();
-    threads.close(); // Waits for who still writes into the directory.
+    threads.close(); // Waits for threads that still write to the directory.
   }
 
   private static int minInSyncReplicas(MetadataImage image) {
@@ -195,12 +195,12 @@ class LocalReplicasTest {
   }
 
   /**
-   * A node that catches up by a snapshot learns of both at once. Where the new topic came first,
-   * the removal of the old one took its directory.
+   * A node that catches up from a snapshot sees the deletion and the creation at once. If it
+   * handled the new topic first, removing the old topic used to delete the new directory.
    */
   @Test
-  void topicsThatAreDeletedAndMadeAnewInOneImageHaveTheirLogs() throws Exception {
-    int count = 8; // In which order they are gone through is chance.
+  void topicsDeletedAndRecreatedInOneImageHaveTheirLogs() throws Exception {
+    int count = 8; // The processing order is arbitrary.
     MetadataRecord[] old = new MetadataRecord[count];
     MetadataRecord[] changes = new MetadataRecord[2 * count];
     for (int i = 0; i < count; i++) {
@@ -222,9 +222,9 @@ class LocalReplicasTest {
     }
   }
 
-  /** A starting node goes through its past once more. */
+  /** A starting node replays its metadata history. */
   @Test
-  void topicsThatCameAndWentBeforeTheNodeIsRegisteredLeaveNothing() throws Exception {
+  void topicsCreatedAndDeletedBeforeRegistrationLeaveNoFiles() throws Exception {
     replicas.close((_, _) -> {});
     logs.close();
     openUnregistered();
@@ -243,10 +243,10 @@ class LocalReplicasTest {
     assertThat(directory.resolve("gone-0")).doesNotExist();
   }
 
-  /** What the checkpoints say of the name is about the log of the deleted topic. */
+  /** The checkpoint entries under this name refer to the log of the deleted topic. */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void topicThatWasMadeAnewWhileTheNodeWasDownHasLostNothing(boolean startsWithTheOldOne)
+  void topicRecreatedWhileNodeWasDownReportsNoDataLoss(boolean startsWithTheOldOne)
       throws Exception {
     assertThat(append()).isInstanceOf(AppendOutcome.Appended.class);
     restart();
@@ -282,7 +282,7 @@ class LocalReplicasTest {
     replicas.allOpened().toCompletableFuture().join();
 
     assertThat(replicas.find(PARTITION).view().role()).isEqualTo(ReplicaRole.OFFLINE);
-    assertThat(log).as("it was made anew").exists();
+    assertThat(log).as("it was recreated").exists();
     try (Stream<Path> files = Files.list(open)) {
       assertThat(files.map(LocalReplicasTest::target).filter(file -> file.startsWith(log)))
           .isEmpty();
@@ -314,7 +314,7 @@ class LocalReplicasTest {
         && replica.view().leaderEpoch() == leaderEpoch;
   }
 
-  /** Decides at once what it is asked, on the asker's thread; a test has to ask for it. */
+  /** Processes commands immediately on the caller's thread. A test must enable it explicitly. */
   private final class DecidingMetadata implements MetadataService {
     @Override
     public MetadataImage image() {
@@ -350,7 +350,7 @@ class LocalReplicasTest {
     return image.replicaSets().get(0).isr();
   }
 
-  /** Node 2 has everything of a partition, in a life of its node. */
+  /** Reports that the given incarnation of node 2 has caught up on a partition. */
   private void caughtUp(int partition, long nodeEpoch) {
     Replica replica = replicas.find(new TopicPartition("t", partition));
     ReplicaView view = replica.view();
@@ -392,18 +392,18 @@ class LocalReplicasTest {
     assertThat(append()).isInstanceOf(AppendOutcome.Appended.class);
 
     apply(new MetadataRecord.ReplicaSetChanged(set(0, List.of(1, 2), 2, 9, false)));
-    assertThat(hasRole(ReplicaRole.LEADER, 4)).as("its old set is another's business").isTrue();
+    assertThat(hasRole(ReplicaRole.LEADER, 4)).as("another node manages its old set").isTrue();
     apply(new MetadataRecord.ReplicaSetChanged(set(7, List.of(1, 2), 2, 5, true)));
     awaitTrue(() -> !hasRole(ReplicaRole.LEADER, 4));
     awaitTrue(() -> replicas.find(PARTITION).view().leaderEpoch() == 5);
   }
 
   /**
-   * Simulation seed 3931: its successor, an eligible replica, lacks what it commits by a minimum
-   * that came with its end.
+   * In simulation seed 3931, a leader committed records under a lower minimum that arrived in the
+   * image that deposed it. Its successor, an eligible replica, lacked those records.
    */
   @Test
-  void leaderThatIsDeposedAsTheMinimumFallsCommitsNothingMore() {
+  void leaderDeposedAsMinIsrDecreasesCommitsNothingMore() {
     ReplicaSetImage alone =
         new ReplicaSetImage(
             0,
@@ -467,7 +467,7 @@ class LocalReplicasTest {
     deciding = true;
     assertThat(append()).isInstanceOf(AppendOutcome.Appended.class);
     caughtUp(1, 2);
-    // Of partition 0 it has nothing: the review finds that out.
+    // The review detects that the follower has no records of partition 0.
     awaitTrue(() -> isr().equals(List.of(1)));
     awaitTrue(() -> replicas.find(PARTITION).view().highWatermark() == 1);
     assertThat(proposals.peek().isr()).containsExactly(new MetadataCommand.InSyncReplica(1, 1));
@@ -482,14 +482,14 @@ class LocalReplicasTest {
         .containsExactly(
             new MetadataCommand.InSyncReplica(1, 1), new MetadataCommand.InSyncReplica(2, 2));
     proposals.clear();
-    // It is silent from now on, and has everything: reviews pass, and it stays in sync.
+    // The follower stops fetching but has all records, so it stays in sync across reviews.
     LockSupport.parkNanos(LAG_MAX.multipliedBy(3).toNanos());
     assertThat(isr()).containsExactly(1, 2);
     assertThat(proposals).isEmpty();
   }
 
   @Test
-  void aReaderCannotHaveAReplicaRepairedThatProducersNeed() {
+  void readerCannotTriggerRepairOfReplicaThatProducersNeed() {
     apply(new MetadataRecord.ReplicaSetChanged(set(0, List.of(1), 1, 4, false)));
     assertThat(replicas.find(PARTITION).leaveToOthers(0)).isFalse();
   }
@@ -499,7 +499,7 @@ class LocalReplicasTest {
   }
 
   @Test
-  void aDamagedLeaderCutsItsLogOnceAnotherLeadsAndFollowsThat() throws Exception {
+  void corruptLeaderTruncatesAndFollowsOnceAnotherNodeLeads() throws Exception {
     for (int i = 0; i < 4; i++) {
       assertThat(append()).isInstanceOf(AppendOutcome.Appended.class);
     }
@@ -511,7 +511,7 @@ class LocalReplicasTest {
     replica.suspect(1);
     deciding = true;
     replicas.reportOffline();
-    assertThat(hasRole(ReplicaRole.LEADER, 3)).as("that record is sound").isTrue();
+    assertThat(hasRole(ReplicaRole.LEADER, 3)).as("that record is valid").isTrue();
 
     assertThat(replica.leaveToOthers(2)).as("another is in sync").isTrue();
     awaitTrue(() ->
@@ -525,7 +525,7 @@ class LocalReplicasTest {
         .returns(true, ReplicaSetImage::detached);
     assertThat(image.replicaSets().get(0).leader()).as("of the other partition").isEqualTo(1);
 
-    // The report that it was damaged was made twice, and the second one took its time.
+    // The corruption was reported twice, and the second report was delayed.
     long before = image.appliedIndex();
     var late =
         new MetadataCommand.ReportOffline(
@@ -536,9 +536,9 @@ class LocalReplicasTest {
   }
 
   @Test
-  void aDirectoryThatIsRemovedIsMadeAnewOnceAnotherLeads() throws Exception {
+  void removedDirectoryIsRecreatedOnceAnotherNodeLeads() throws Exception {
     assertThat(append()).isInstanceOf(AppendOutcome.Appended.class);
-    caughtUp(0, 2); // Else it may be out of sync before it is needed, however soon that is.
+    caughtUp(0, 2); // Otherwise node 2 may leave the ISR before it is needed.
     caughtUp(1, 2);
     deciding = true;
     replicas.reportOffline();

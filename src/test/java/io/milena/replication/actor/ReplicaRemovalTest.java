@@ -19,7 +19,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the removal of many replicas costs. Tasks for the io threads are run by hand. */
+/** Tests the cost of removing many replicas. The tests run the I/O tasks manually. */
 class ReplicaRemovalTest {
 
   private static final int MANY = 1_000;
@@ -65,10 +65,11 @@ class ReplicaRemovalTest {
   }
 
   /**
-   * The checkpoints are of all partitions: a write for each would cost a thousand times as much.
+   * A checkpoint covers all partitions, so one write per replica would cost a thousand times as
+   * much.
    */
   @Test
-  void whoWaitsForANameGetsItWithAllThatWereRemovedBefore() throws Exception {
+  void awaitedNameIsReleasedTogetherWithEarlierRemovals() throws Exception {
     removal.remove(withLogs());
     CompletionStage<Void> first = removal.underWay(new TopicPartition("t", 0));
     CompletionStage<Void> last = removal.underWay(new TopicPartition("t", MANY - 1));
@@ -91,7 +92,7 @@ class ReplicaRemovalTest {
     assertThat(directory.partitions()).isEmpty();
   }
 
-  /** Replicas whose logs nobody has open. */
+  /** Returns replicas whose logs exist but are not open. */
   private List<ReplicaHandle> withLogs() throws IOException {
     List<ReplicaHandle> handles =
         IntStream.range(0, MANY)

@@ -33,7 +33,7 @@ class DiskSpaceTest {
           });
 
   @Test
-  void asksAtOnceAndAgainNotBeforeTheAnswerAndAPauseHaveCome() {
+  void checksImmediatelyAndThenOnlyAfterResultAndPause() {
     space.onRefused();
     nowNanos += Duration.ofHours(1).toNanos();
     space.onRefused();

@@ -50,7 +50,7 @@ class ReplicaActorTest {
   private static final int NO_EPOCH = -1;
   private static final TopicPartition PARTITION = new TopicPartition("t", 0);
 
-  /** In a record batch. */
+  /** The position of the size field in a record batch. */
   private static final int SIZE_POSITION = 8;
 
   private static final int MAGIC_POSITION = 16;
@@ -145,7 +145,7 @@ class ReplicaActorTest {
   }
 
   @Test
-  void whatComesBeforeTheActorIsServedInOrderOnceItIsThere() {
+  void commandsSentBeforeActorStartsAreProcessedInOrder() {
     handle.tell(lead(3, List.of(NODE), List.of(NODE)));
     CompletionStage<AppendOutcome> first = append(ACKS_ALL, "a", "b");
     CompletionStage<AppendOutcome> second = append(ACKS_ALL, "c");
@@ -159,7 +159,7 @@ class ReplicaActorTest {
   }
 
   @Test
-  void parkedAppendsAreBoundedAndTheRestIsRefusedAsRetriable() {
+  void parkedAppendsAreBoundedAndExcessIsRejectedAsRetriable() {
     Queue<CompletionStage<AppendOutcome>> parked = new ArrayDeque<>();
     for (int i = 0; i < ReplicaHandle.PARKED_MAX; i++) {
       parked.add(append(ACKS_LEADER, "v"));
@@ -173,7 +173,7 @@ class ReplicaActorTest {
   }
 
   @Test
-  void onlyALeaderInTheRightEpochTakesAppends() {
+  void onlyLeaderInMatchingEpochAcceptsAppends() {
     open(Map.of(), 1);
     assertRejected(await(append(ACKS_LEADER, "v")), Errors.NOT_LEADER_OR_FOLLOWER);
     handle.tell(lead(5, List.of(NODE), List.of(NODE)));
@@ -185,7 +185,7 @@ class ReplicaActorTest {
         Errors.UNKNOWN_LEADER_EPOCH);
     assertThat(await(handle.append(batch("v"), 5, AppendOrigin.CLIENT, ACKS_LEADER, 1_000)))
         .isEqualTo(new AppendOutcome.Appended(0, 0, -1));
-    // An image of the past changes nothing.
+    // A stale image has no effect.
     handle.tell(new ReplicaCommand.StepDown(4));
     assertThat(await(append(ACKS_LEADER, "w"))).isEqualTo(new AppendOutcome.Appended(1, 1, -1));
     handle.tell(new ReplicaCommand.StepDown(6));
@@ -193,7 +193,7 @@ class ReplicaActorTest {
   }
 
   @Test
-  void whatIsNoBatchIsRefusedAndTheNextOneTaken() {
+  void rejectsMalformedBatchAndAcceptsNextOne() {
     open(Map.of(), 1);
     handle.tell(lead(0, List.of(NODE), List.of(NODE)));
     for (int damagedByte : List.of(MAGIC_POSITION, SIZE_POSITION)) {
@@ -206,9 +206,11 @@ class ReplicaActorTest {
     assertThat(await(append(ACKS_ALL, "w"))).isEqualTo(new AppendOutcome.Appended(0, 0, -1));
   }
 
-  /** Refused, their client would wait for its retry backoff after every change of leader. */
+  /**
+   * If they were rejected, the client would wait for its retry backoff after every leader change.
+   */
   @Test
-  void batchesThatComeBeforeTheirTurnWaitForItForAMoment() {
+  void outOfOrderBatchesWaitBrieflyForTheirPredecessors() {
     open(Map.of(), 1);
     handle.tell(lead(0, List.of(NODE), List.of(NODE)));
     assertThat(await(inSequence(0))).isEqualTo(new AppendOutcome.Appended(0, 0, -1));
@@ -226,9 +228,9 @@ class ReplicaActorTest {
     assertRejected(await(lost), Errors.NOT_LEADER_OR_FOLLOWER);
   }
 
-  /** Clients are sent to the next leader by the last one, which may have heard of it first. */
+  /** The old leader may learn of the change first, and redirect clients to the new leader early. */
   @Test
-  void batchesThatComeBeforeThisReplicaLeadsWaitForThatForAMoment() {
+  void batchesThatArriveBeforeLeadershipWaitBriefly() {
     open(Map.of(), 1);
     handle.tell(new ReplicaCommand.Follow(0, 2));
     List<CompletionStage<AppendOutcome>> early = new ArrayList<>();
@@ -247,8 +249,8 @@ class ReplicaActorTest {
   }
 
   @Test
-  void batchesThatWaitForTheirTurnAreAnsweredWhenTheLogFails() throws Exception {
-    // Has room for three of them; the next needs a file of its own.
+  void waitingOutOfOrderBatchesCompleteWhenLogFails() throws Exception {
+    // A segment holds three batches, so the fourth needs a new file.
     open(Map.of("segment.bytes", "220"), 1);
     handle.tell(lead(0, List.of(NODE), List.of(NODE)));
     await(inSequence(0));
@@ -290,7 +292,7 @@ class ReplicaActorTest {
   }
 
   @Test
-  void aFollowerThatHasNotGotItHoldsTheAcknowledgementAndTheHighWatermark() {
+  void laggingFollowerHoldsBackAcknowledgementAndHighWatermark() {
     open(Map.of(), 1);
     handle.tell(lead(0, List.of(NODE, 2), List.of(NODE, 2)));
     CompletionStage<AppendOutcome> waiting = append(ACKS_ALL, "v");
@@ -303,7 +305,7 @@ class ReplicaActorTest {
   }
 
   @Test
-  void bytesAreFreeOnceWrittenWhereTheAcknowledgementWaitsForOthers() {
+  void releasesBytesAfterWriteWhileAcknowledgementIsPending() {
     open(Map.of(), 1);
     AtomicInteger written = new AtomicInteger();
     handle.tell(lead(0, List.of(NODE), List.of(NODE)));
@@ -321,7 +323,7 @@ class ReplicaActorTest {
   }
 
   @Test
-  void steppingDownRefusesWhatStillWaited() {
+  void steppingDownRejectsPendingAppends() {
     open(Map.of(), 1);
     handle.tell(lead(0, List.of(NODE, 2), List.of(NODE, 2)));
     CompletionStage<AppendOutcome> waiting = append(ACKS_ALL, "v");
@@ -330,7 +332,7 @@ class ReplicaActorTest {
   }
 
   @Test
-  void whatIsNotReplicatedInTimeIsAnsweredTimedOut() {
+  void appendTimesOutIfNotReplicatedInTime() {
     open(Map.of(), 1);
     handle.tell(lead(0, List.of(NODE, 2), List.of(NODE, 2)));
     assertRejected(
@@ -360,16 +362,16 @@ class ReplicaActorTest {
     assertThat(io).isEmpty();
   }
 
-  /** What the actor has handed to the disk threads: a flush, or the removal of files. */
+  /** The actor submits both flushes and file removals to the disk threads. */
   @Test
-  void aCompleteSegmentGoesToDiskSoThatACrashLeavesOnlyTheActiveOneToCheck() {
+  void sealedSegmentIsFlushedSoRecoveryScansOnlyActiveSegment() {
     open(Map.of("segment.bytes", "1000"), 1);
     handle.tell(lead(0, List.of(NODE), List.of(NODE)));
     await(append(ACKS_LEADER, "a".repeat(600)));
     assertThat(io).isEmpty();
     await(append(ACKS_LEADER, "b".repeat(600)));
     awaitIo().run();
-    // The next append is behind the end of that flush in the actor's mailbox.
+    // The next append follows the completion of that flush in the actor's mailbox.
     await(append(ACKS_LEADER, "c"));
     assertThat(handle.offsets().recoveryPoint()).isEqualTo(1);
   }
@@ -409,7 +411,7 @@ class ReplicaActorTest {
   }
 
   @Test
-  void listenersHearOfEveryAppendUntilTheyAreRemoved() {
+  void listenersAreNotifiedOfEveryAppendUntilRemoved() {
     open(Map.of(), 1);
     handle.tell(lead(0, List.of(NODE), List.of(NODE)));
     await(append(ACKS_LEADER, "a"));
@@ -479,7 +481,7 @@ class ReplicaActorTest {
   }
 
   @Test
-  void aFailedLogKeepsTheOffsetsThatItsCheckpointsShouldName() {
+  void failedLogRetainsOffsetsForCheckpoints() {
     open(Map.of(), 1);
     handle.tell(lead(0, List.of(NODE), List.of(NODE)));
     await(append(ACKS_LEADER, "a"));
@@ -504,7 +506,7 @@ class ReplicaActorTest {
   }
 
   @Test
-  void inFsyncModeNothingIsAcknowledgedInAFileThatSomebodyHasRemoved() throws Exception {
+  void inFsyncModeWritesToRemovedFileAreNotAcknowledged() throws Exception {
     open(Map.of("durability", "fsync"), 1);
     handle.tell(lead(0, List.of(NODE), List.of(NODE)));
     CompletionStage<AppendOutcome> acknowledgement = append(ACKS_ALL, "a");
@@ -516,7 +518,7 @@ class ReplicaActorTest {
   }
 
   @Test
-  void aRemovedDirectoryTakesTheReplicaOfflineWithTheNextUpkeep() throws Exception {
+  void removedDirectoryTakesReplicaOfflineAtNextMaintenance() throws Exception {
     open(Map.of(), 1);
     handle.tell(lead(0, List.of(NODE), List.of(NODE)));
     await(append(ACKS_LEADER, "a"));
@@ -550,7 +552,7 @@ class ReplicaActorTest {
   }
 
   @Test
-  void aClosedOrDeletedReplicaAnswersWhatStillComes() {
+  void closedOrDeletedReplicaRespondsToLateRequests() {
     open(Map.of(), 1);
     handle.tell(lead(0, List.of(NODE), List.of(NODE)));
     CompletableFuture<Optional<PartitionLog>> deleted = new CompletableFuture<>();

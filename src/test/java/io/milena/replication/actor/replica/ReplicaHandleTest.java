@@ -16,7 +16,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.junit.jupiter.api.Test;
 
-/** What reaches the actor of a replica while that is being attached. */
+/** Tests which messages reach a replica's actor while the actor is being attached. */
 class ReplicaHandleTest {
 
   private static final ReplicaCommand.Lead LEAD =
@@ -32,11 +32,11 @@ class ReplicaHandleTest {
   private final TestInbox<ReplicaCommand> actor = TestInbox.create();
 
   /**
-   * The actor runs as soon as it has been told of its role, before whoever attached it has gone on.
-   * The follower of a partition that stays empty says where it stands only then.
+   * The actor runs as soon as it receives its role, before the attaching thread continues. The
+   * follower of a partition that stays empty reports its position only at that time.
    */
   @Test
-  void positionOfAFollowerReachesAnActorThatShowsThatItLeadsBeforeItIsAttached() {
+  void followerPositionReachesLeaderActorBeforeAttachCompletes() {
     handle.assign(LEAD);
     handle.addListener(() -> handle.onFollowerPosition(POSITION));
     handle.publish(view(ReplicaRole.LEADER, 1));
@@ -46,7 +46,7 @@ class ReplicaHandleTest {
   }
 
   @Test
-  void answerOfALeaderReachesAnActorThatShowsThatItFollowsBeforeItIsAttached() {
+  void leaderResponseReachesFollowerActorBeforeAttachCompletes() {
     LeaderAnswer answer = answer();
     handle.publish(view(ReplicaRole.FOLLOWER, 2));
     CompletableFuture<Void> done = handle.onLeaderAnswer(answer).toCompletableFuture();
@@ -60,7 +60,7 @@ class ReplicaHandleTest {
   }
 
   @Test
-  void answerToAReplicaThatIsClosedIsRefused() {
+  void closedReplicaRejectsLeaderResponse() {
     handle.attach(actor.getRef());
     handle.detach(actor.getRef());
     handle.onFollowerPosition(POSITION);
