@@ -19,7 +19,7 @@ class DeadLetterTest {
   }
 
   @Test
-  void connectStreamsAndSpringSayTheSameInTheirOwnWays() {
+  void recognizesConnectStreamsAndSpringHeaders() {
     DeadLetter expected = new DeadLetter("orders", 2, "Bad: no a.b", List.of(headers("own=1")));
     assertThat(
             DeadLetter.of(

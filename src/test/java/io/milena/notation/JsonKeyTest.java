@@ -12,7 +12,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class JsonKeyTest {
 
-  /** As the REST Proxy does it: a tree of Jackson's, written. */
+  /** The REST Proxy parses a key into a Jackson tree and serializes that tree. */
   @ParameterizedTest
   @ValueSource(
       strings = {
@@ -34,11 +34,11 @@ class JsonKeyTest {
         "false",
         "\"\""
       })
-  void isSpeltAsTheRestProxyDoes(String sent) throws Exception {
+  void serializesKeyLikeRestProxy(String sent) throws Exception {
     assertThat(key(sent)).isEqualTo(new JsonMapper().readTree(sent).toString());
   }
 
-  /** Jackson would make Infinity of one, and round the other. */
+  /** Jackson would turn one of these into Infinity and round the other. */
   @ParameterizedTest
   @ValueSource(
       strings = {
@@ -47,7 +47,7 @@ class JsonKeyTest {
         "1234567.123456789012345678",
         "{\"wei\":0.12345678901234567891}"
       })
-  void numbersThatNoDoubleHoldsKeepTheirDigits(String sent) {
+  void numbersBeyondDoublePrecisionKeepTheirDigits(String sent) {
     assertThat(key(sent)).isEqualTo(sent);
   }
 
@@ -59,13 +59,13 @@ class JsonKeyTest {
         "{\"\\ude00\":1} | surrogate",
         "{\"a\":1,\"\\u0061\":2} | duplicate field"
       })
-  void whatHasNoOneSpellingIsRefused(String sent, String reason) {
+  void rejectsKeyWithoutCanonicalForm(String sent, String reason) {
     assertThatThrownBy(() -> key(sent))
         .isInstanceOf(InputException.class)
         .hasMessageContaining(reason);
   }
 
-  /** The key as part of a larger buffer, as it is in a body. */
+  /** Converts a key that is part of a larger buffer, as it is in a request body. */
   private static String key(String sent) {
     byte[] bytes = (" " + sent + "}").getBytes(StandardCharsets.UTF_8);
     return StandardCharsets.UTF_8

@@ -29,7 +29,7 @@ class JsonRecordTest {
   }
 
   @Test
-  void textIsWrittenWithoutItsQuotesAndKeysInOneSpelling() {
+  void writesTextUnquotedAndKeysInCanonicalForm() {
     assertThat(text(read("{\"key\":\"caf\\u00e9\",\"value\":\"😀\\n\"}").key())).isEqualTo("café");
     assertThat(text(read("{\"key\":{\"id\": 1001}}").key())).isEqualTo("{\"id\":1001}");
     assertThat(text(read("{\"value\":\"😀\\n\"}").value())).isEqualTo("😀\n");
@@ -57,14 +57,14 @@ class JsonRecordTest {
         "{\"headers\":[{\"key\":\"t\\ud83d\",\"value\":1}]}",
         "{\"headers\":{\"t\":\"\\ud83d\"}}"
       })
-  void halfASurrogatePairInTextIsRefused(String record) {
+  void rejectsUnpairedSurrogateInText(String record) {
     assertThatThrownBy(() -> read(record))
         .isInstanceOf(InputException.class)
         .hasMessageContaining("unpaired surrogate");
   }
 
   @Test
-  void bytesThatAreNotUtf8AreRefused() {
+  void rejectsInvalidUtf8() {
     for (String wrong : new String[] {"\u00ff", "\u00ed\u00a0\u00bd", "\u00c0\u00af"}) {
       byte[] record =
           ("{\"value\":{\"a\":\"" + wrong + "\"}}").getBytes(StandardCharsets.ISO_8859_1);

@@ -17,7 +17,7 @@ class StartOffsetTest {
   private static final TopicPartition P0 = new TopicPartition("t", 0);
 
   @Test
-  void readsEveryPlace() {
+  void parsesEveryPositionSyntax() {
     assertThat(parse("earliest")).isEqualTo(new StartOffset.Earliest());
     assertThat(parse("LATEST")).isEqualTo(new StartOffset.Latest());
     assertThat(parse("42")).isEqualTo(new StartOffset.At(42));
@@ -39,17 +39,18 @@ class StartOffsetTest {
     "-15m, 2026-11-21T11:45:00Z",
     "-250ms, 2026-11-21T11:59:59.750Z",
     "-7d, 2026-11-14T12:00:00Z",
-    // What was before is where all begins; ListOffsets has other meanings for negative times.
+    // Times before the epoch are clamped to it, because negative timestamps have special meanings
+    // in ListOffsets.
     "1969-12-31, 1970-01-01T00:00:00Z",
     "-999999999d, 1970-01-01T00:00:00Z",
   })
-  void readsATimeWithAMarkAndWithout(String text, Instant time) {
+  void parsesTimeWithAndWithoutPrefix(String text, Instant time) {
     assertThat(parse(text)).isEqualTo(new StartOffset.AtTime(time.toEpochMilli()));
     assertThat(parse("timestamp:" + text)).isEqualTo(new StartOffset.AtTime(time.toEpochMilli()));
   }
 
   @Test
-  void millisecondsNeedTheMark() {
+  void millisecondsRequirePrefix() {
     assertThat(parse("timestamp:1763700000000"))
         .isEqualTo(new StartOffset.AtTime(1_763_700_000_000L));
     assertThat(parse("1763700000000")).isEqualTo(new StartOffset.At(1_763_700_000_000L));
@@ -73,7 +74,7 @@ class StartOffsetTest {
         "2026-11-21T11:30+99:00",
         "21.11.2026"
       })
-  void whatIsNoPlaceIsRefusedWithTheSyntax(String text) {
+  void rejectsInvalidPositionAndExplainsSyntax(String text) {
     assertThatThrownBy(() -> parse(text))
         .isInstanceOf(InputException.class)
         .hasMessageContaining("'" + text + "'")
@@ -81,7 +82,7 @@ class StartOffsetTest {
   }
 
   @Test
-  void staysWithinWhatThePartitionHolds() {
+  void clampsToPartitionOffsetRange() {
     assertThat(resolve("earliest", -1)).isEqualTo(5);
     assertThat(resolve("latest", -1)).isEqualTo(20);
     assertThat(resolve("3", -1)).isEqualTo(5);

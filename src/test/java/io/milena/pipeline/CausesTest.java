@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 class CausesTest {
 
   @Test
-  void theInnermostCauseThatSaysSomethingIsToldWithItsRemedy() {
+  void reportsInnermostInformativeCauseWithRemedy() {
     Exception failure =
         new RuntimeException(
             "Exiting",
@@ -23,7 +23,7 @@ class CausesTest {
   }
 
   @Test
-  void connectionsPassAndWhatARecordSaysDoesNotCount() {
+  void connectionErrorsAreTransientAndRecordContentIsIgnored() {
     assertThat(
             Causes.isPassing(
                 "a.ConnectException: x\nCaused by: java.net.SocketException: Broken pipe"))

@@ -49,14 +49,14 @@ class PipelineTest {
   }
 
   @Test
-  void aByteOrderMarkIsNoPartOfTheFirstSetting(@TempDir Path directory) throws IOException {
+  void byteOrderMarkIsNotPartOfFirstSetting(@TempDir Path directory) throws IOException {
     Path file = Files.writeString(directory.resolve("a.properties"), "\uFEFFx = 1\r\n");
     assertThat(new Pipeline(PipelineFile.read(file).getFirst()).settings())
         .isEqualTo(Map.of("x", "1"));
   }
 
   @Test
-  void jsonIsTakenAsConnectsRestApiTakesIt() {
+  void parsesJsonLikeConnectRestApi() {
     Pipeline pipeline = of("a.json", "{\"name\": \"a\", \"config\": {\n\"tasks.max\": 2}}");
     assertThat(pipeline.faults()).isEmpty();
     assertThat(pipeline.settings()).containsEntry("tasks.max", "2");
@@ -74,7 +74,7 @@ class PipelineTest {
           a.conf          | x=1         | rename the file
           ../a.properties | x=1         | is not a valid pipeline name
           """)
-  void whatCannotBeReadIsToldWithItsLine(String fileName, String text, String fault) {
+  void reportsParseErrorsWithLineNumber(String fileName, String text, String fault) {
     assertThat(of(fileName, text.replace('~', '\n')).faults().getFirst().in(fileName))
         .contains(fault);
   }
@@ -92,7 +92,7 @@ class PipelineTest {
   }
 
   @Test
-  void theOwnClientsOfAnIcebergSinkHaveTheWorkersLoginAndTheRightsThatTheyNeed() {
+  void icebergSinkClientsGetWorkerCredentialsAndRequiredPermissions() {
     WorkerGroup group = new WorkerGroup("team");
     String text = "connector.class=IcebergSink\ntopics=t\n";
     Set<String> login = Set.of("sasl.jaas.config");
@@ -118,7 +118,7 @@ class PipelineTest {
   }
 
   @Test
-  void mirrorMakerLogsInToTheWorkersClusterAloneAndMayMakeItsCopies() {
+  void mirrorMakerAuthenticatesOnlyToWorkerClusterAndMayCreateMirrorTopics() {
     WorkerGroup group = new WorkerGroup("connect");
     Pipeline example =
         of("a.properties", KnownConnector.named("mirror-maker").orElseThrow().example());
@@ -143,7 +143,7 @@ class PipelineTest {
   }
 
   @Test
-  void noTwoPipelinesGetOneSlotOfPostgreSql() {
+  void pipelinesNeverShareAPostgresSlot() {
     String longName = "x".repeat(70);
     assertThat(
             List.of(
@@ -159,7 +159,7 @@ class PipelineTest {
   }
 
   @Test
-  void aSinkSharesNothingWithItsNamesakeInAnotherGroupAndKeepsItsNulls() {
+  void sinksWithSameNameInDifferentGroupsShareNothingAndKeepNulls() {
     assertThat(
             ConnectorSettings.of(
                 of("a.properties", "topics=t\nerrors.tolerance=all\nvalue.converter=JsonConverter"),
@@ -171,7 +171,7 @@ class PipelineTest {
   }
 
   @Test
-  void secretsBesideAPipelineAreNone(@TempDir Path directory) throws Exception {
+  void secretsFileInPipelineDirectoryIsNotReadAsPipeline(@TempDir Path directory) throws Exception {
     Path secrets = Files.writeString(directory.resolve("secrets.properties"), "shop=sesame");
     Files.writeString(
         directory.resolve("shop.properties"), "password=${file:" + secrets + ":shop}");
@@ -187,7 +187,7 @@ class PipelineTest {
   }
 
   @Test
-  void aChangeByRestIsNoticedAndShownWithoutSecrets() {
+  void detectsRestChangeAndShowsItWithoutSecrets() {
     Map<String, String> applied =
         ConnectorSettings.of(
             of("a.properties", "topics=t\nerrors.retry.timeout=5"),
@@ -210,7 +210,7 @@ class PipelineTest {
     "a.*|b.*, ''",
     ".*, ''"
   })
-  void aPatternOfTopicsNeedsRightsOnWhatAllOfThemBeginWith(String pattern, String prefix) {
+  void topicPatternRequiresPermissionsOnCommonPrefix(String pattern, String prefix) {
     assertThat(
             Need.of(new WorkerGroup("g"), Map.of("topics.regex", pattern), true).stream()
                 .filter(need -> need.setting().equals("topics.regex"))

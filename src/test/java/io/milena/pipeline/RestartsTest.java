@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 class RestartsTest {
 
   @Test
-  void pausesDoubleUpToAMinuteAndBeginAnewAfterAGoodWhile() {
+  void backoffDoublesUpToOneMinuteAndResetsAfterStablePeriod() {
     Restarts restarts = Restarts.NONE;
     List<Long> seconds = new ArrayList<>();
     for (long nowMs = 0; seconds.size() < 100; nowMs = restarts.dueMs()) {
@@ -21,7 +21,7 @@ class RestartsTest {
   }
 
   @Test
-  void onlyTheSameRecordTwiceInARowEndsTheTries() {
+  void stopsRetryingOnlyIfSameRecordFailsTwiceInARow() {
     Restarts once = Restarts.NONE.failed("a", 0);
     assertThat(once.failed("b", 1).isGivenUp()).isFalse();
     assertThat(once.failed("a", 1).isGivenUp()).isTrue();

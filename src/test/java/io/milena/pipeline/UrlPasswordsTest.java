@@ -15,7 +15,7 @@ class UrlPasswordsTest {
         "jdbc:sqlserver://db:1433;user=a@b;Password=%s;encrypt=true",
         "mongodb://ana:%s@one:27017,two:27017/shop"
       })
-  void thePasswordOfAnAddressIsNoticedAndOnlyItIsHidden(String form) {
+  void detectsAndMasksOnlyThePasswordInUrl(String form) {
     String url = form.formatted("ses@me");
     String shown = form.formatted("[hidden]");
     assertThat(Causes.sentence("No driver for " + url)).isEqualTo("No driver for " + shown);

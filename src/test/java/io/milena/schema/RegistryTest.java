@@ -17,7 +17,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What the records of the topic mean, and which are written. */
+/**
+ * Tests how the registry interprets the records of the schemas topic, and which records it writes.
+ */
 class RegistryTest {
 
   private static final String EMPTY = fields("");
@@ -26,7 +28,7 @@ class RegistryTest {
 
   private Registry registry = Registry.EMPTY;
 
-  /** What compaction leaves of all that was written. */
+  /** The records that would remain after compaction. */
   private final Map<String, String> compacted = new LinkedHashMap<>();
 
   private static String fields(String fields) {
@@ -60,7 +62,9 @@ class RegistryTest {
   }
 
   /**
-   * @param more what the body has beside the schema
+   * Registers a schema.
+   *
+   * @param more additional fields of the request body
    */
   private SchemaVersion register(String subject, String schema, String more) {
     ObjectNode body =
@@ -74,9 +78,9 @@ class RegistryTest {
   }
 
   /**
-   * There are two versions: the first has a required field {@code a}, the second no field. Which of
-   * five schemas may follow: another required field; an optional one; {@code a} as a text; both
-   * required fields; and no record at all.
+   * The subject has two versions: the first has a required field {@code a}, and the second has no
+   * fields. The columns show which of five schemas may follow: another required field; an optional
+   * field; {@code a} as a string; both required fields; and a type that is not a record.
    */
   @ParameterizedTest
   @CsvSource({
@@ -88,7 +92,7 @@ class RegistryTest {
     "FULL,                no  yes yes no  no",
     "FULL_TRANSITIVE,     no  no  no  no  no"
   })
-  void levelsSayWhichDataANewVersionGoesWith(CompatibilityLevel level, String expected) {
+  void compatibilityLevelDeterminesAcceptedVersions(CompatibilityLevel level, String expected) {
     configure("s", "{'compatibility':'NONE'}");
     register(REQUIRED);
     register(EMPTY);
@@ -107,7 +111,7 @@ class RegistryTest {
   }
 
   @Test
-  void whatIsDeletedDoesNotCountForCompatibility() {
+  void compatibilityIgnoresDeletedVersions() {
     register(EMPTY);
     assertThatThrownBy(() -> register(REQUIRED)).hasMessageContaining("version 1 (BACKWARD)");
     write(new Administration(registry).deleteSubject("s", false));
@@ -115,7 +119,7 @@ class RegistryTest {
   }
 
   @Test
-  void deletionOfASubjectIsAboutWhatCameBeforeIt() {
+  void subjectDeletionAffectsOnlyEarlierVersions() {
     SchemaVersion first = register(EMPTY);
     read("{'keytype':'DELETE_SUBJECT','subject':'s','magic':0}", "{'subject':'s','version':1}");
     assertThat(registry.versions("s", false)).isEmpty();
@@ -123,9 +127,11 @@ class RegistryTest {
     assertThat(registry.versions("s", false)).hasSize(1);
   }
 
-  /** Two registries that both thought to be alone have given one id to two schemas. */
+  /**
+   * Two registries that each assumed they were the only writer have assigned one id to two schemas.
+   */
   @Test
-  void anIdStaysWithTheFirstWhoGotIt() {
+  void firstSchemaKeepsConflictingId() {
     register(EMPTY);
     read(
         "{'keytype':'SCHEMA','subject':'t','version':1,'magic':1}",
@@ -135,7 +141,7 @@ class RegistryTest {
   }
 
   @Test
-  void metadataThatIsNotSentIsThatOfTheLatestVersion() throws Exception {
+  void omittedMetadataIsInheritedFromLatestVersion() throws Exception {
     SchemaContent content =
         new SchemaContent(
             SchemaContent.AVRO,
@@ -221,7 +227,7 @@ class RegistryTest {
   }
 
   @Test
-  void aLenientSubjectTakesNewPropertiesInAnOpenSchema() {
+  void lenientSubjectAcceptsNewPropertiesInOpenSchema() {
     String type = "'schemaType':'JSON'";
     String more = "{'type':'object','properties':{'a':{'type':'string'}}}";
     register("s", "{'type':'object'}", type);
@@ -252,7 +258,7 @@ class RegistryTest {
   }
 
   @Test
-  void whatDoublesAtEachLevelIsRefusedInTime() {
+  void rejectsExponentialSchemaQuickly() {
     String avro = "{'type':'record','name':'R0','fields':[{'name':'a','type':'int','default':0}]}";
     String definitions = "'d0':{'type':'integer'}";
     for (int i = 1; i <= 50; i++) {
@@ -278,7 +284,7 @@ class RegistryTest {
   }
 
   @Test
-  void aCircleOfReferencesThatOthersHaveWrittenEnds() {
+  void terminatesOnReferenceCycleWrittenByAnotherRegistry() {
     String references = "'schemaType':'JSON','references':[{'name':'t','subject':'t','version':1}]";
     read(
         "{'keytype':'SCHEMA','subject':'t','version':1,'magic':1}",
@@ -286,9 +292,9 @@ class RegistryTest {
     assertThat(register("s", "{'$ref':'t'}", references).id()).isEqualTo(2);
   }
 
-  /** Compaction, and so every other registry, goes by the bytes of keys. */
+  /** Compaction compares keys as bytes, so every other registry depends on the exact bytes. */
   @Test
-  void recordsAreTheOriginalsByteForByte() {
+  void recordsMatchConfluentByteForByte() {
     Decision<SchemaVersion> first = new Registration(registry).register(":.eu:s", sent("\"int\""));
     write(first);
     Administration administration = new Administration(registry);
@@ -333,7 +339,7 @@ class RegistryTest {
   }
 
   @Test
-  void theIdOfASchemaThatIsGoneIsNotGivenAgain() {
+  void doesNotReuseIdOfDeletedSchema() {
     int id = register(EMPTY).id();
     delete("s", false);
     delete("s", true);
@@ -342,7 +348,7 @@ class RegistryTest {
   }
 
   @Test
-  void whatAnImportHasClearedDoesNotComeBack() {
+  void schemasClearedByImportDoNotReappear() {
     register(EMPTY);
     delete("s", false);
     write(new Administration(registry).setMode(Subjects.ALL, "IMPORT", false));
@@ -357,14 +363,14 @@ class RegistryTest {
 
   @ParameterizedTest
   @CsvSource({"., :.::.:s", "., :.::.::.:s", ".::., s"})
-  void noSpellingOfANameGetsPastItsSubject(String context, String name) {
+  void alternativeSpellingsDoNotBypassSubject(String context, String name) {
     register(EMPTY);
     assertThatThrownBy(() -> register(Subjects.within(context, name), REQUIRED, ""))
         .hasMessageContaining("incompatible");
   }
 
   @Test
-  void aReferenceFromAnotherContextKeepsASchema() {
+  void referenceFromAnotherContextPreventsDeletion() {
     register(":.shared:item", EMPTY, "");
     register(
         ":.eu:order",
@@ -378,10 +384,10 @@ class RegistryTest {
         .hasMessageContaining("references exist");
   }
 
-  /** Each took gigabytes, or hours. */
+  /** Each of these schemas used to take gigabytes of memory or hours of time. */
   @Test
   @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-  void namesThatAreWrittenOnceAndUsedOftenCostLittle() {
+  void frequentlyReferencedNamesAreCheap() {
     String name = "n".repeat(300_000);
     assertThatThrownBy(() ->
             register(

@@ -104,7 +104,7 @@ class ApiVersionsTest {
   }
 
   @Test
-  void everyVersionIsAnswered() throws Exception {
+  void supportsEveryVersion() throws Exception {
     for (int version = 0; version <= 5; version++) {
       assertThat(ask(version, request()).apiKeys()).hasSize(handlers.size());
     }
@@ -126,7 +126,7 @@ class ApiVersionsTest {
   }
 
   @Test
-  void anUnknownVersionIsAnsweredInVersionZero() throws Exception {
+  void unknownVersionGetsVersionZeroResponse() throws Exception {
     try (WireClient client = new WireClient(port)) {
       byte[] frame = WireClient.frame(ApiKeys.API_VERSIONS, 5, 1, request());
       frame[7] = 99;
@@ -148,7 +148,7 @@ class ApiVersionsTest {
   }
 
   @Test
-  void aClientWithoutAProperNameIsRefused() throws Exception {
+  void rejectsInvalidClientSoftwareName() throws Exception {
     assertThat(ask(3, request().setClientSoftwareName("has space")).errorCode())
         .isEqualTo(Errors.INVALID_REQUEST.code());
     assertThat(ask(3, request().setClientSoftwareVersion("-1")).errorCode())
@@ -156,7 +156,7 @@ class ApiVersionsTest {
   }
 
   @Test
-  void aClientThatMeansAnotherNodeMustBootstrapAgain() throws Exception {
+  void clientThatExpectsAnotherNodeMustRebootstrap() throws Exception {
     assertThat(ask(5, request().setClusterId(CLUSTER_ID).setNodeId(NODE_ID)).errorCode())
         .isEqualTo(Errors.NONE.code());
     assertThat(ask(5, request().setClusterId("other").setNodeId(NODE_ID)).errorCode())

@@ -20,7 +20,7 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.junit.jupiter.api.Test;
 
-/** Slow peers, limits of connections, idleness, and stopping. */
+/** Tests slow peers, connection limits, idle connections and shutdown. */
 class BackpressureTest {
   private static final ScriptedHandler HEARTBEAT =
       ScriptedHandler.answering(ApiKeys.HEARTBEAT, (_, _) -> new HeartbeatResponseData());
@@ -64,7 +64,7 @@ class BackpressureTest {
   }
 
   @Test
-  void connectionsBeyondTheLimitWaitForAPlace() throws Exception {
+  void connectionsBeyondLimitWaitForFreeSlot() throws Exception {
     try (WireServer server = WireServer.start(limited(2, 100), Clock.system(), HEARTBEAT);
         WireClient first = server.connect();
         WireClient second = server.connect();
@@ -143,7 +143,7 @@ class BackpressureTest {
   }
 
   @Test
-  void anIdleConnectionIsClosedAndOneThatWaitsForAnAnswerIsNot() throws Exception {
+  void closesIdleConnectionButNotOneAwaitingResponse() throws Exception {
     ManualClock clock = new ManualClock();
     CompletableFuture<ApiMessage> answer = new CompletableFuture<>();
     CompletableFuture<Void> started = new CompletableFuture<>();
@@ -175,7 +175,7 @@ class BackpressureTest {
   }
 
   @Test
-  void stoppingAnswersWhatWasStartedAndClosesTheRest() throws Exception {
+  void shutdownCompletesInFlightRequestsAndClosesConnections() throws Exception {
     CompletableFuture<ApiMessage> answer = new CompletableFuture<>();
     CompletableFuture<Void> started = new CompletableFuture<>();
     ScriptedHandler waiting =
@@ -202,7 +202,7 @@ class BackpressureTest {
   }
 
   @Test
-  void aPortInUseIsNamedWithWhatToDo() throws Exception {
+  void portInUseErrorNamesPortAndRemedy() throws Exception {
     try (WireServer server = WireServer.start(HEARTBEAT)) {
       ListenAddress taken = new ListenAddress("PLAINTEXT", "127.0.0.1", server.port());
       assertThatThrownBy(() ->
@@ -240,7 +240,8 @@ class BackpressureTest {
   }
 
   private static void wake(WireServer server) throws Exception {
-    // Two tasks one after the other: the first round may have begun before the clock was moved.
+    // Run two tasks in sequence, because the first iteration may have started before the clock
+    // advanced.
     for (int i = 0; i < 2; i++) {
       for (NetworkLoop loop : server.server.loops()) {
         CompletableFuture.runAsync(() -> {}, loop)

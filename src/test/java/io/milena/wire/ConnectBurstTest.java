@@ -19,7 +19,7 @@ import org.apache.kafka.common.message.HeartbeatResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.junit.jupiter.api.Test;
 
-/** Many clients that connect at the same moment. */
+/** Tests many clients connecting at the same time. */
 class ConnectBurstTest {
   private static final ApiHandler HEARTBEAT =
       ScriptedHandler.answering(ApiKeys.HEARTBEAT, (_, _) -> new HeartbeatResponseData());
@@ -27,12 +27,13 @@ class ConnectBurstTest {
   private static final int CLIENTS = 1_000;
 
   /**
-   * Nothing is accepted meanwhile, so that it is certain that the listener's backlog holds them: a
-   * client that finds no room there is not answered, and asks again after a second or more.
+   * The server accepts nothing during the test, so the listener's backlog must hold all
+   * connections. A client that does not fit in the backlog gets no response and retries after a
+   * second or more.
    */
-  /** Else whoever reaches the port could keep everybody else out, without a login. */
+  /** Otherwise any unauthenticated client that can reach the port could lock out all others. */
   @Test
-  void whoSaysNothingGivesWayToThoseWhoAskForSomething() throws Exception {
+  void evictsSilentConnectionsInFavorOfClientsThatSendRequests() throws Exception {
     ManualClock clock = new ManualClock();
     int max = 2 * NetworkLoop.STRANGERS_MIN;
     try (WireServer server =
@@ -85,7 +86,7 @@ class ConnectBurstTest {
   }
 
   @Test
-  void theListenerHoldsThemAllUntilTheyAreAccepted() throws Exception {
+  void backlogHoldsAllConnectionsUntilAccepted() throws Exception {
     KafkaServer server =
         KafkaServer.bind(
             List.of(new ListenAddress("PLAINTEXT", "127.0.0.1", 0)),
@@ -104,7 +105,7 @@ class ConnectBurstTest {
         SocketChannel client = SocketChannel.open();
         clients.add(client);
         client.configureBlocking(false);
-        client.connect(address); // over the loopback it is decided at once
+        client.connect(address); // completes immediately over loopback
       }
       for (SocketChannel client : clients) {
         assertThat(client.finishConnect()).as("of %d clients", held).isTrue();
@@ -119,7 +120,7 @@ class ConnectBurstTest {
     }
   }
 
-  /** What the system cuts a backlog down to. */
+  /** Returns the operating system's upper limit for a listen backlog. */
   private static int systemLimit() throws IOException {
     Path limit = Path.of("/proc/sys/net/core/somaxconn");
     return Files.isReadable(limit) ? Integer.parseInt(Files.readString(limit).strip()) : CLIENTS;

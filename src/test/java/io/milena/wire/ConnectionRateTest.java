@@ -14,7 +14,7 @@ class ConnectionRateTest {
   }
 
   @Test
-  void aBurstOfOneSecondPassesAndTheRestWaits() {
+  void allowsOneSecondBurstAndDelaysTheRest() {
     for (int i = 0; i < 10; i++) {
       assertThat(count(10, 5_000)).isZero();
     }
@@ -23,7 +23,7 @@ class ConnectionRateTest {
   }
 
   @Test
-  void aQuietTimeGivesNoMoreThanOneSecondOfThem() {
+  void idleTimeAccumulatesAtMostOneSecondOfPermits() {
     assertThat(count(2, 0)).isZero();
     assertThat(count(2, 3_600_000)).isZero();
     assertThat(count(2, 3_600_000)).isZero();
@@ -31,7 +31,7 @@ class ConnectionRateTest {
   }
 
   @Test
-  void anotherLimitHoldsFromTheNextOneOn() {
+  void changedLimitAppliesToNextConnection() {
     assertThat(count(1, 0)).isZero();
     assertThat(count(1, 0)).isEqualTo(1_000);
     assertThat(count(1_000, 0)).isEqualTo(2);

@@ -21,7 +21,7 @@ import org.apache.kafka.common.protocol.types.RawTaggedField;
 import org.apache.kafka.common.requests.RequestHeader;
 import org.junit.jupiter.api.Test;
 
-/** Refusals of requests that Kafka's own classes have no answer to. */
+/** Tests error responses for requests for which Kafka's own classes cannot build one. */
 class ErrorResponseTest {
 
   private static final short REFUSED = Errors.CLUSTER_AUTHORIZATION_FAILED.code();
@@ -43,7 +43,7 @@ class ErrorResponseTest {
   }
 
   @Test
-  void nullForAllUsersIsRefused() {
+  void rejectsRequestWithNullUserList() {
     var request = new DescribeUserScramCredentialsRequestData().setUsers(null);
     assertThat(refusal(ApiKeys.DESCRIBE_USER_SCRAM_CREDENTIALS, 0, request))
         .isEqualTo(
@@ -53,7 +53,7 @@ class ErrorResponseTest {
   }
 
   @Test
-  void aFilterWithUnknownElementsIsRefused() {
+  void rejectsFilterWithUnknownElements() {
     for (int version = 1; version <= ApiKeys.DESCRIBE_ACLS.latestVersion(); version++) {
       var response =
           (DescribeAclsResponseData)
@@ -63,7 +63,7 @@ class ErrorResponseTest {
   }
 
   @Test
-  void aTaggedFieldThatComesTwiceChangesNoRefusal() {
+  void duplicateTaggedFieldDoesNotAffectErrorResponse() {
     var join =
         (JoinGroupResponseData)
             refusal(ApiKeys.JOIN_GROUP, 9, withFieldTwice(new JoinGroupRequestData()));

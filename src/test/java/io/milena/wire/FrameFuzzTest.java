@@ -17,8 +17,8 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.junit.jupiter.api.Test;
 
 /**
- * Random mutations of valid frames. Whatever a connection sends, the node goes on, another
- * connection is served meanwhile, and no memory is kept. {@code -Dmilena.seed=N} replays a run.
+ * Sends random mutations of valid frames. Whatever a connection sends, the node must keep running,
+ * serve another connection and leak no memory. {@code -Dmilena.seed=N} replays a run.
  */
 class FrameFuzzTest {
   private static final int ROUNDS = 1_500;
@@ -32,7 +32,7 @@ class FrameFuzzTest {
         ScriptedHandler.answering(ApiKeys.METADATA, (_, _) -> new MetadataResponseData());
     ScriptedHandler heartbeat =
         ScriptedHandler.answering(ApiKeys.HEARTBEAT, (_, _) -> new HeartbeatResponseData());
-    // Records of a mutated request may be null, which a real handler refuses.
+    // The records of a mutated request may be null, which a real handler rejects.
     ScriptedHandler produce =
         ScriptedHandler.answering(ApiKeys.PRODUCE, (_, request) -> Produces.answer(0));
     try (WireServer server =
@@ -49,7 +49,7 @@ class FrameFuzzTest {
           client.closeOutput();
           drain(client);
         } catch (SocketException e) {
-          // Closed by the server while sending: what it should do with most of this.
+          // The server closed the connection during the send, as expected for most mutations.
         }
         if (round % 10 == 0) {
           byte[] records = Produces.records(100, round);
@@ -112,7 +112,7 @@ class FrameFuzzTest {
 
   private static void drain(WireClient client) throws Exception {
     while (!client.isClosedByServer()) {
-      // An answer's byte; on to the next.
+      // Discard the response bytes.
     }
   }
 }

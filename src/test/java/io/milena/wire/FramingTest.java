@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** Bytes to requests and answers to bytes, over real sockets. */
+/** Tests the framing of requests and responses over real sockets. */
 @Isolated
 class FramingTest {
 
@@ -31,7 +31,7 @@ class FramingTest {
     return start(WireServer.config(), Clock.system(), handlers);
   }
 
-  /** The same has to hold of every transport. */
+  /** Starts the server. Subclasses override this to run the same tests on other transports. */
   WireServer start(WireConfig config, Clock clock, ApiHandler... handlers) throws Exception {
     return WireServer.start(config, clock, handlers);
   }
@@ -71,7 +71,7 @@ class FramingTest {
   }
 
   @Test
-  void manyFramesInOneWriteAreAnsweredInOrder() throws Exception {
+  void manyFramesInOneWriteGetResponsesInOrder() throws Exception {
     int count = 5_000;
     ByteArrayOutputStream frames = new ByteArrayOutputStream();
     for (int i = 0; i < count; i++) {
@@ -120,7 +120,7 @@ class FramingTest {
   }
 
   @Test
-  void requestMemoryThatIsUsedUpDelaysRequestsAndFailsNone() throws Exception {
+  void exhaustedRequestMemoryDelaysRequestsWithoutFailingThem() throws Exception {
     int clients = 8;
     int each = 6;
     try (WireServer server =
@@ -160,7 +160,7 @@ class FramingTest {
   }
 
   @Test
-  void fileRegionsGoBetweenTheBytesAroundThem(@TempDir Path dir) throws Exception {
+  void interleavesFileRegionsWithBytes(@TempDir Path dir) throws Exception {
     byte[] stored = Produces.records(3_000_000, 9);
     Path file = dir.resolve("records");
     Files.write(file, stored);
@@ -201,7 +201,7 @@ class FramingTest {
   }
 
   @Test
-  void anAnswerLargerThanTheWriteBufferIsSentWhole() throws Exception {
+  void sendsResponseLargerThanWriteBuffer() throws Exception {
     MetadataResponseData answer = new MetadataResponseData().setClusterId("x".repeat(20_000));
     for (int i = 0; i < 20_000; i++) {
       answer
@@ -220,7 +220,7 @@ class FramingTest {
     }
   }
 
-  /** As by Kafka: librdkafka since 2.1 sends three bytes too many when it asks for all topics. */
+  /** Matches Kafka. Since 2.1, librdkafka sends three extra bytes when it requests all topics. */
   @Test
   void bytesAfterTheBodyOfARequestAreIgnored() throws Exception {
     ScriptedHandler heartbeat =
@@ -238,7 +238,7 @@ class FramingTest {
   }
 
   @Test
-  void whatIsNoRequestClosesOnlyItsConnection() throws Exception {
+  void malformedRequestClosesOnlyItsConnection() throws Exception {
     ScriptedHandler heartbeat =
         ScriptedHandler.answering(ApiKeys.HEARTBEAT, (_, _) -> new HeartbeatResponseData());
     byte[] good = WireClient.frame(ApiKeys.HEARTBEAT, 4, 1, heartbeat());
@@ -299,7 +299,7 @@ class FramingTest {
           client.send(good, 0, sent);
         }
       }
-      server.connect().close(); // between frames an end is no news
+      server.connect().close(); // a close between frames is not logged
       WireServer.await("all are closed", () -> server.metrics().connectionsClosed() == 4);
       assertThat(warnings.messages())
           .hasSize(3)
@@ -313,7 +313,7 @@ class FramingTest {
   }
 
   @Test
-  void whatCameBeforeAMalformedFrameIsAnswered() throws Exception {
+  void respondsToRequestsBeforeMalformedFrame() throws Exception {
     byte[] good = WireClient.frame(ApiKeys.HEARTBEAT, 4, 1, heartbeat());
     try (WireServer server =
             start(

@@ -18,7 +18,7 @@ class HindrancesClientTest {
 
   private static final Hindrance FULL = new Hindrance(1, "t", 0, true, List.of());
 
-  /** Its report on producers never comes. */
+  /** Simulates a node that never sends its report on producers. */
   private static void answer(ServerSocket node) throws Exception {
     try (Socket client = node.accept()) {
       DataInputStream in = new DataInputStream(client.getInputStream());
@@ -45,7 +45,7 @@ class HindrancesClientTest {
   }
 
   @Test
-  void whoDoesNotAnswerIsNamedAndTheOthersAreHeard() throws Exception {
+  void reportsUnresponsiveNodeAndCollectsOtherResponses() throws Exception {
     try (ServerSocket answering = listen();
         ServerSocket stuck = listen()) {
       Thread node =

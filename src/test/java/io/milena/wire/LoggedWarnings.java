@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.slf4j.LoggerFactory;
 
-/** What the listeners have logged about their peers since it was made. */
+/** Collects the warnings that listeners log about their peers after this object is created. */
 final class LoggedWarnings extends AppenderBase<ILoggingEvent> implements AutoCloseable {
   private static final Logger LOGGER = (Logger) LoggerFactory.getLogger("io.milena.wire");
 

@@ -4,7 +4,7 @@ import io.milena.common.Clock;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** A clock that only a test moves. */
+/** A clock that advances only when the test advances it. */
 public final class ManualClock implements Clock {
   private final AtomicLong nanos = new AtomicLong();
 

@@ -3,7 +3,7 @@ package io.milena.wire;
 import io.milena.security.BoringSsl;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** What {@link FramingTest} says, over connections that BoringSSL encrypts. */
+/** Runs {@link FramingTest} over connections encrypted with BoringSSL. */
 @Isolated
 class NativeTlsFramingTest extends TlsFramingTest {
   @Override

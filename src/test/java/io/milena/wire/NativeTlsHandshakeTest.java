@@ -11,7 +11,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** What {@link TlsHandshakeTest} says, of BoringSSL. */
+/** Runs {@link TlsHandshakeTest} with BoringSSL. */
 @Isolated
 class NativeTlsHandshakeTest extends TlsHandshakeTest {
   @Override
@@ -20,7 +20,7 @@ class NativeTlsHandshakeTest extends TlsHandshakeTest {
   }
 
   @Test
-  void connectionsLeaveNoFileOpenHoweverTheyEnd() throws Exception {
+  void closedConnectionsNeverLeakFileDescriptors() throws Exception {
     var process = (UnixOperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
     int rounds = 20;
     try (WireServer server = start(Map.of(), Clock.system(), List.of())) {

@@ -21,7 +21,7 @@ class NetworkLoopTest {
   private static final Duration DEADLINE = Duration.ofMillis(WireServer.DEADLINE_MS);
 
   @Test
-  void aLoopWhoseEndFailsIsKnownToHaveEndedAndClosesAllItsConnections() throws Exception {
+  void loopThatFailsDuringShutdownTerminatesAndClosesAllConnections() throws Exception {
     BufferPool pool = new BufferPool(1 << 20);
     NetworkLoop loop =
         new NetworkLoop(

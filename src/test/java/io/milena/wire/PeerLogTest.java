@@ -56,7 +56,7 @@ class PeerLogTest {
   }
 
   @Test
-  void eachOfAFewIsLogged() {
+  void logsEachOfAFewEvents() {
     for (int i = 1; i <= PeerLog.BURST_MAX; i++) {
       peerLog.warn("10.0.0.1", "bad frame " + i);
     }
@@ -65,7 +65,7 @@ class PeerLogTest {
   }
 
   @Test
-  void whatCameAfterABurstIsToldAtTheEndOfTheIntervalByNumberAndTheLastOfIt() {
+  void summarizesSuppressedEventsWithCountAndLastEvent() {
     for (int i = 1; i <= PeerLog.BURST_MAX + 4; i++) {
       peerLog.warn("10.0.0.1", "bad frame " + i);
     }
@@ -78,7 +78,7 @@ class PeerLogTest {
   }
 
   @Test
-  void aLoopOfBadFramesIsOneLineAnIntervalAfterTheFirst() {
+  void repeatedBadFramesLogOneLinePerInterval() {
     for (int interval = 0; interval < 10; interval++) {
       for (int i = 0; i < 100; i++) {
         peerLog.warn("10.0.0.1", "bad frame");
@@ -93,7 +93,7 @@ class PeerLogTest {
   }
 
   @Test
-  void aSummaryThatNeverRanSilencesNothing() {
+  void missedSummaryDoesNotSuppressLogging() {
     for (int i = 0; i <= PeerLog.BURST_MAX; i++) {
       peerLog.warn("10.0.0.1", "line " + i);
     }
@@ -104,13 +104,13 @@ class PeerLogTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"GET / HTTP/1.1", "POST /x", "PRI * HTTP/2.0", "HEAD /"})
-  void anHttpRequestIsCalledOne(String request) {
+  void identifiesHttpRequest(String request) {
     assertThat(ForeignProtocol.hint(sizeField(request.getBytes(StandardCharsets.US_ASCII))))
         .contains("HTTP request", "--http");
   }
 
   @Test
-  void aTlsHandshakeIsCalledOneAndAFrameThatIsTooLargeIsNot() {
+  void distinguishesTlsHandshakeFromOversizedFrame() {
     assertThat(ForeignProtocol.hint(sizeField(new byte[] {0x16, 0x03, 0x01, 0x02})))
         .contains("TLS handshake");
     assertThat(ForeignProtocol.hint(200 * 1024 * 1024)).isEmpty();
@@ -133,7 +133,7 @@ class PeerLogTest {
   }
 
   @Test
-  void aFailureThatIsRepeatedIsTracedOnce() {
+  void logsStackTraceOfRepeatedFailureOnce() {
     for (int i = 0; i < 3 * PeerLog.BURST_MAX; i++) {
       peerLog.failed("10.0.0.1", "request " + i + " failed", new IllegalStateException("n" + i));
     }

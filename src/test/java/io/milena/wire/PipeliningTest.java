@@ -18,7 +18,7 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 
-/** The order of requests and answers on one connection. */
+/** Tests the order of requests and responses on one connection. */
 class PipeliningTest {
 
   /** Produce requests seen by the handler, and the stages a test completes, by correlation id. */
@@ -46,7 +46,7 @@ class PipeliningTest {
                   context.header().correlationId(), _ -> new CompletableFuture<>()));
 
   @Test
-  void producesAreStartedTogetherAndAnsweredInOrder() throws Exception {
+  void producesRunConcurrentlyAndRespondInOrder() throws Exception {
     int count = 20;
     try (WireServer server = WireServer.start(produce);
         WireClient client = server.connect()) {
@@ -67,9 +67,9 @@ class PipeliningTest {
     }
   }
 
-  /** The other connections of the event loop have no part in it. */
+  /** Other connections on the same event loop are unaffected. */
   @Test
-  void anErrorInAHandlerEndsItsConnectionOnly() throws Exception {
+  void handlerErrorClosesOnlyItsConnection() throws Exception {
     ScriptedHandler broken =
         ScriptedHandler.of(
             ApiKeys.PRODUCE,
@@ -92,7 +92,7 @@ class PipeliningTest {
   }
 
   @Test
-  void aRequestBehindAnUnansweredOneOfAnotherApiWaits() throws Exception {
+  void requestWaitsForPendingRequestOfAnotherApi() throws Exception {
     try (WireServer server = WireServer.start(produce, heartbeat);
         WireClient client = server.connect()) {
       ByteArrayOutputStream frames = new ByteArrayOutputStream();
@@ -120,7 +120,7 @@ class PipeliningTest {
   }
 
   @Test
-  void moreFramesThanMayWaitStayUnreadAndAreServedLater() throws Exception {
+  void framesBeyondPendingLimitStayUnreadAndAreServedLater() throws Exception {
     int count = 40;
     AtomicInteger served = new AtomicInteger();
     CompletableFuture<ApiMessage> gate = new CompletableFuture<>();
@@ -179,8 +179,7 @@ class PipeliningTest {
   }
 
   @Test
-  void aProduceWithoutAcknowledgementHasNoAnswerAndItsFailureClosesTheConnection()
-      throws Exception {
+  void produceWithAcksZeroHasNoResponseAndClosesConnectionOnFailure() throws Exception {
     ScriptedHandler silent =
         ScriptedHandler.of(
             ApiKeys.PRODUCE,
@@ -204,7 +203,7 @@ class PipeliningTest {
   }
 
   @Test
-  void aClientThatGoesAwayIsToldToItsWaitingRequestAndItsMemoryComesBack() throws Exception {
+  void disconnectNotifiesPendingRequestAndReleasesMemory() throws Exception {
     CompletableFuture<Void> told = new CompletableFuture<>();
     CompletableFuture<ApiMessage> late = new CompletableFuture<>();
     ScriptedHandler waiting =

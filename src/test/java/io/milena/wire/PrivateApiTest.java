@@ -35,7 +35,7 @@ import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Requests with keys of Milena's own, among those of Kafka and alone. */
+/** Tests requests with Milena's inter-node API keys, both alone and mixed with Kafka requests. */
 class PrivateApiTest {
   private static final short KEY = PrivateApi.KEY_MIN + 7;
   private static final int TIMEOUT_MS = 20_000;
@@ -77,7 +77,7 @@ class PrivateApiTest {
   }
 
   @Test
-  void theClientGetsTheAnswer() throws Exception {
+  void clientReceivesResponse() throws Exception {
     try (WireServer server = start((_, body) -> echo(body))) {
       for (int size : new int[] {0, 1, 1_000, 300_000}) {
         byte[] body = Produces.records(size, size);
@@ -87,7 +87,7 @@ class PrivateApiTest {
   }
 
   @Test
-  void whatIsForNodesIsAnsweredToWhoShowsTheSecretOnly() throws Exception {
+  void interNodeApiRequiresClusterSecret() throws Exception {
     Scripted api = new Scripted(KEY, (_, body) -> echo(body), PrivateApi.Asker.NODE);
     try (WireServer server =
         WireServer.start(WireServer.config(), Clock.system(), List.of(), List.of(api))) {
@@ -110,7 +110,7 @@ class PrivateApiTest {
   }
 
   @Test
-  void aRequestThatANodePassesOnHasTheRightsOfItsClient() throws Exception {
+  void forwardedRequestHasPermissionsOfItsClient() throws Exception {
     NodeProof.Client client =
         new NodeProof.Client(
             new KafkaPrincipal("User", "ana"), InetAddress.getByName("192.0.2.7"), new byte[0]);
@@ -137,7 +137,7 @@ class PrivateApiTest {
   }
 
   @Test
-  void answersKeepTheOrderOfTheRequestsWhateverTheirKind() throws Exception {
+  void responsesKeepRequestOrderAcrossApiKinds() throws Exception {
     LinkedBlockingQueue<CompletableFuture<PrivateAnswer>> waiting = new LinkedBlockingQueue<>();
     Behaviour later =
         (_, _) -> {
@@ -159,7 +159,7 @@ class PrivateApiTest {
   }
 
   @Test
-  void whileANodeStartsItAnswersOnlyWhatIsForThatTime() throws Exception {
+  void startingNodeServesOnlyStartupApis() throws Exception {
     AtomicBoolean isServing = new AtomicBoolean();
     ScriptedHandler heartbeat =
         ScriptedHandler.answering(
@@ -221,7 +221,7 @@ class PrivateApiTest {
   }
 
   @Test
-  void regionsOfFilesGoBetweenTheBytes(@TempDir Path directory) throws Exception {
+  void interleavesFileRegionsWithBytes(@TempDir Path directory) throws Exception {
     byte[] content = Produces.records(400_000, 5);
     Path file = directory.resolve("content");
     Files.write(file, content);
@@ -255,7 +255,7 @@ class PrivateApiTest {
   }
 
   @Test
-  void whatIsNotServedClosesTheConnection() throws Exception {
+  void unsupportedRequestClosesConnection() throws Exception {
     Behaviour refusing =
         (_, body) -> {
           if (body.hasRemaining()) {
@@ -278,7 +278,7 @@ class PrivateApiTest {
         }
       }
       assertThat(server.metrics().malformed()).isEqualTo(count);
-      // The request is sound, serving it failed.
+      // The request is valid, but its handler fails.
       try (WireClient client = server.connect()) {
         client.send(frame(KEY, 1, 1, new byte[0]));
         assertThat(client.isClosedByServer()).isTrue();
@@ -287,9 +287,12 @@ class PrivateApiTest {
     }
   }
 
-  /** Nodes of two releases: each version that both know works, and others are refused by name. */
+  /**
+   * Between nodes of two releases, every common version works, and others are rejected with an
+   * explicit error.
+   */
   @Test
-  void anotherVersionIsRefusedAndTheConnectionGoesOn() throws Exception {
+  void rejectsUnsupportedVersionAndKeepsConnectionOpen() throws Exception {
     try (WireServer server = start((_, body) -> echo(body));
         WireClient client = server.connect()) {
       for (int version : new int[] {0, 3}) {
@@ -304,7 +307,7 @@ class PrivateApiTest {
   }
 
   @Test
-  void anAnswerOfAnotherSizeThanItSaysIsNotSent() throws Exception {
+  void doesNotSendResponseWithWrongDeclaredSize() throws Exception {
     PrivateAnswer wrong =
         new PrivateAnswer() {
           @Override
@@ -330,7 +333,7 @@ class PrivateApiTest {
   }
 
   @Test
-  void aRequestThatWaitsHearsOfTheEndOfItsConnection() throws Exception {
+  void pendingRequestIsNotifiedOfDisconnect() throws Exception {
     AtomicBoolean ended = new AtomicBoolean();
     CompletableFuture<Boolean> asked = new CompletableFuture<>();
     Behaviour never =
@@ -349,7 +352,7 @@ class PrivateApiTest {
   }
 
   @Test
-  void theClientSaysWhatWentWrong() throws Exception {
+  void clientReportsCauseOfFailure() throws Exception {
     try (WireServer server = start((_, _) -> new CompletableFuture<>())) {
       assertThatThrownBy(() ->
               PrivateClient.STRANGER.ask(address(server.port()), KEY, (short) 1, empty(), 200))
@@ -370,7 +373,7 @@ class PrivateApiTest {
   }
 
   @Test
-  void aKeyOfKafkasAndASecondHandlerOfAKeyAreRefused() {
+  void rejectsKafkaApiKeyAndDuplicateHandler() {
     Behaviour none = (_, body) -> echo(body);
     assertThatThrownBy(() -> new Dispatcher(List.of(), List.of(new Scripted((short) 3, none))))
         .isInstanceOf(IllegalArgumentException.class);

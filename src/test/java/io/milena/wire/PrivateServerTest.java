@@ -29,7 +29,7 @@ class PrivateServerTest {
   }
 
   @Test
-  void answersItsApiClosesOtherConnectionsAndLeavesItsAddressFree() throws IOException {
+  void servesItsApiClosesOtherConnectionsAndReleasesItsAddress() throws IOException {
     PrivateServer server = start(0);
     InetSocketAddress address = server.address();
     try (Socket silent = new Socket()) {

@@ -12,7 +12,9 @@ import org.apache.kafka.common.message.ProduceResponseData.TopicProduceResponse;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 
-/** Produce requests whose records are arbitrary bytes, and answers that depend on those bytes. */
+/**
+ * Builds Produce requests with arbitrary bytes as records, and responses derived from those bytes.
+ */
 public final class Produces {
   public static final int VERSION = 9;
 
@@ -35,7 +37,7 @@ public final class Produces {
     return new ProduceRequestData().setAcks((short) acks).setTimeoutMs(1_000).setTopicData(topics);
   }
 
-  /** The hash of the request's records, read now. */
+  /** Returns the hash of the current content of the request's records. */
   public static long hashOf(ProduceRequestData request) {
     MemoryRecords records =
         (MemoryRecords) request.topicData().iterator().next().partitionData().get(0).records();
@@ -74,7 +76,7 @@ public final class Produces {
         .baseOffset();
   }
 
-  /** Answers at once with the hash of the records. */
+  /** Returns a handler that responds immediately with the hash of the records. */
   public static ScriptedHandler hashing() {
     return ScriptedHandler.answering(
         ApiKeys.PRODUCE, (_, request) -> answer(hashOf((ProduceRequestData) request)));

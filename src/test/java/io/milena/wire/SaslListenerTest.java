@@ -40,7 +40,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What a listener with SASL makes of bytes, before and after a login. */
+/** Tests how a SASL listener handles input before and after authentication. */
 @Timeout(120)
 class SaslListenerTest {
 
@@ -167,14 +167,14 @@ class SaslListenerTest {
   }
 
   @Test
-  void whatFollowsALoginIsServedAsTheUser() throws Exception {
+  void requestsAfterAuthenticationRunAsTheUser() throws Exception {
     isServedAfterLogin();
     assertThat(served).hasValue(1);
   }
 
-  /** As clients did before KIP-152. */
+  /** Clients sent raw tokens before KIP-152. */
   @Test
-  void tokensMayComeBare() throws Exception {
+  void acceptsRawSaslTokens() throws Exception {
     try (WireClient client = server.connect()) {
       agree(client, 0);
       client.send(ByteBuffer.allocate(4 + ANA.length).putInt(ANA.length).put(ANA).array());
@@ -189,7 +189,7 @@ class SaslListenerTest {
   }
 
   @Test
-  void aRefusedClientIsToldAndGoes() throws Exception {
+  void failedAuthenticationReturnsErrorAndClosesConnection() throws Exception {
     try (WireClient client = server.connect()) {
       agree(client, 1);
       client.send(authenticate("\0ana\0wrong".getBytes(UTF_8)));
@@ -205,7 +205,7 @@ class SaslListenerTest {
   }
 
   @Test
-  void aRequestWithoutALoginEndsItsConnection() throws Exception {
+  void unauthenticatedRequestClosesConnection() throws Exception {
     try (WireClient client = server.connect()) {
       client.send(heartbeat());
       assertThat(client.isClosedByServer()).isTrue();
@@ -218,7 +218,7 @@ class SaslListenerTest {
   }
 
   @Test
-  void aLongMessageIsNotKeptForAStranger() throws Exception {
+  void doesNotBufferLargeMessageFromUnauthenticatedClient() throws Exception {
     try (WireClient client = server.connect()) {
       agree(client, 1);
       client.send(authenticate(new byte[5_000]));
@@ -230,9 +230,9 @@ class SaslListenerTest {
         .contains("SASL message of 5000 bytes");
   }
 
-  /** It allocates nothing of what it announces. */
+  /** The server must not allocate the size that the frame announces. */
   @Test
-  void framesAreSmallUntilSomebodyHasLoggedIn() throws Exception {
+  void limitsFrameSizeBeforeAuthentication() throws Exception {
     try (WireClient client = server.connect()) {
       client.send(ByteBuffer.allocate(4).putInt(10_001).array());
       assertThat(client.isClosedByServer()).isTrue();
@@ -253,7 +253,7 @@ class SaslListenerTest {
   }
 
   @Test
-  void nodesAreServedOnceTheyHaveLoggedIn() throws Exception {
+  void servesNodesAfterAuthentication() throws Exception {
     InetSocketAddress address =
         new InetSocketAddress(InetAddress.getLoopbackAddress(), server.port());
     assertThat(ask(newcomer("username=\"ana\" password=\"secret\""), address).remaining()).isOne();
@@ -282,9 +282,9 @@ class SaslListenerTest {
     return client.ask(address, PRIVATE_KEY, (short) 0, ByteBuffer.allocate(0), 20_000);
   }
 
-  /** Whole requests, parts of them and noise, in any order: nothing reaches a handler. */
+  /** Sends complete requests, partial requests and noise in any order. None may reach a handler. */
   @Test
-  void nothingThatComesBeforeALoginIsServed() throws Exception {
+  void servesNothingBeforeAuthentication() throws Exception {
     long seed = Seeds.single();
     Random random = new Random(seed);
     byte[][] frames = {
@@ -307,10 +307,10 @@ class SaslListenerTest {
         }
         client.closeOutput();
         while (!client.isClosedByServer()) {
-          // A byte of an answer; on to the next.
+          // Discard the response bytes.
         }
       } catch (SocketException closed) {
-        // By the server while sending: what it should do with most of this.
+        // The server closed the connection during the send, as expected for most inputs.
       }
       assertThat(served).as("seed %d, round %d", seed, round).hasValue(0);
     }

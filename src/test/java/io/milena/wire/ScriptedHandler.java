@@ -8,7 +8,7 @@ import java.util.function.BiFunction;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 
-/** A handler whose behaviour a test gives. */
+/** A handler whose behavior the test supplies. */
 record ScriptedHandler(
     ApiKeys api,
     short minVersion,
@@ -16,14 +16,14 @@ record ScriptedHandler(
     BiFunction<RequestContext, ApiMessage, CompletionStage<? extends ApiMessage>> behaviour)
     implements ApiHandler {
 
-  /** Serves all stable versions. */
+  /** Returns a handler that supports all stable versions. */
   static ScriptedHandler of(
       ApiKeys api,
       BiFunction<RequestContext, ApiMessage, CompletionStage<? extends ApiMessage>> behaviour) {
     return new ScriptedHandler(api, api.oldestVersion(), api.latestVersion(false), behaviour);
   }
 
-  /** Answers at once. */
+  /** Returns a handler that responds immediately. */
   static ScriptedHandler answering(
       ApiKeys api, BiFunction<RequestContext, ApiMessage, ApiMessage> answer) {
     return of(

@@ -18,7 +18,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** An authority and what it issues for localhost, in the files that Kafka's settings name. */
+/**
+ * A test CA that issues certificates for localhost, in the files that Kafka's SSL settings refer
+ * to.
+ */
 public final class TestCertificates {
   public static final String PASSWORD = "of-a-test";
 
@@ -28,7 +31,9 @@ public final class TestCertificates {
   private final CertificateAuthority authority;
 
   /**
-   * @param directory for the files
+   * Creates a CA.
+   *
+   * @param directory the directory for the generated files
    */
   public TestCertificates(Path directory, String name) throws Exception {
     this.directory = directory;
@@ -38,12 +43,12 @@ public final class TestCertificates {
     write(trusted, trustStore());
   }
 
-  /** Whom to trust. */
+  /** Returns the path of the trust store that contains this CA. */
   public Path trustStore() {
     return directory.resolve(authority.certificate().getSubjectX500Principal().getName() + ".p12");
   }
 
-  /** Settings that trust this authority. */
+  /** Returns settings that trust this CA. */
   public Map<String, String> trusting() {
     return Map.of(
         "ssl.truststore.location",
@@ -54,7 +59,7 @@ public final class TestCertificates {
         "PKCS12");
   }
 
-  /** Settings that trust this authority, and have a new certificate for localhost from it. */
+  /** Returns settings that trust this CA and use a new certificate for localhost issued by it. */
   public Map<String, String> of(String subject) throws Exception {
     Map<String, String> settings = new HashMap<>(trusting());
     settings.put("ssl.keystore.location", keyStore(subject).toString());
@@ -63,7 +68,10 @@ public final class TestCertificates {
     return settings;
   }
 
-  /** A key with a new certificate for localhost, in a file that is replaced in one step. */
+  /**
+   * Atomically writes a key store with a key and a new certificate for localhost, and returns its
+   * path.
+   */
   public Path keyStore(String subject) throws Exception {
     return keyStore(subject, Instant.now().plus(LIFE));
   }
@@ -78,7 +86,7 @@ public final class TestCertificates {
     return file;
   }
 
-  /** The same as text: the key, its certificate and the authority's. */
+  /** Returns settings with a key, its new certificate and the CA certificate as PEM text. */
   public Map<String, String> pem(String subject) {
     Identity issued = issue(subject, Instant.now().plus(LIFE));
     return Map.of(

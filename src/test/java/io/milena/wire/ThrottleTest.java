@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.pcollections.HashTreePMap;
 
-/** Connections whose clients have quotas, over real sockets and in virtual time. */
+/** Tests the throttling of clients with quotas, over real sockets and in virtual time. */
 @Timeout(60)
 class ThrottleTest {
 
@@ -93,10 +93,10 @@ class ThrottleTest {
     client.receive(ApiKeys.HEARTBEAT, 4, correlationId, new HeartbeatResponseData());
   }
 
-  /** Until the loop has seen what was sent to it, and has done what is due by its clock. */
+  /** Waits until the event loop has read its input and run the timers that are due. */
   private void letItWork() throws Exception {
     for (int i = 0; i < 3; i++) {
-      // Not a task: those of one round may all run before its timers.
+      // Use a timer, because all tasks of one iteration may run before its timers.
       CompletableFuture<Void> due = new CompletableFuture<>();
       server.loops().getFirst().schedule(0, () -> due.complete(null));
       due.get(20, TimeUnit.SECONDS);
@@ -104,7 +104,7 @@ class ThrottleTest {
   }
 
   @Test
-  void theAnswerComesAtOnceAndTheNextRequestWaitsAsItSays() throws Exception {
+  void respondsImmediatelyAndDelaysNextRequestByThrottleTime() throws Exception {
     limit("client-id", Optional.of("wire-client"), QuotaType.PRODUCER_BYTE_RATE, 10_000);
     try (WireClient client = connect()) {
       assertThat(produce(client, 1, 50_000)).isZero();
@@ -131,7 +131,7 @@ class ThrottleTest {
   }
 
   @Test
-  void whoWaitsIsFreeOnceTheQuotaIsGone() throws Exception {
+  void removingQuotaReleasesThrottledClient() throws Exception {
     limit("user", Optional.of("ANONYMOUS"), QuotaType.PRODUCER_BYTE_RATE, 1);
     try (WireClient client = connect()) {
       assertThat(produce(client, 1, 100_000)).isGreaterThan(90_000_000);
@@ -144,7 +144,7 @@ class ThrottleTest {
   }
 
   @Test
-  void newConnectionsOfAnAddressWaitAndThoseOfNodesDoNot() throws Exception {
+  void throttlesNewConnectionsPerAddressExceptFromNodes() throws Exception {
     limit("ip", Optional.empty(), QuotaType.CONNECTION_CREATION_RATE, 1);
     for (int i = 0; i < 10; i++) {
       try (WireClient client = connect()) {
@@ -165,7 +165,7 @@ class ThrottleTest {
   }
 
   @Test
-  void connectionsThatWouldWaitForTooLongAreClosedUnlessTheyAreOfNodes() throws Exception {
+  void closesConnectionsThrottledTooLongExceptFromNodes() throws Exception {
     limit("ip", Optional.empty(), QuotaType.CONNECTION_CREATION_RATE, 1);
     List<WireClient> clients = new ArrayList<>();
     for (int i = 0; i < 10 + 15; i++) {
@@ -189,9 +189,9 @@ class ThrottleTest {
     }
   }
 
-  /** Written by the codec, as versions without the field do not keep it. */
+  /** Responses go through the codec, because versions without the field drop it. */
   @Test
-  void everyAnswerIsToldTheTimeThatKafkasOwnWouldBe() {
+  void setsThrottleTimeInSameResponsesAsKafka() {
     for (ApiKeys api : ApiKeys.values()) {
       for (short version : api.allVersions()) {
         ApiMessage answer = api.messageType.newResponse();

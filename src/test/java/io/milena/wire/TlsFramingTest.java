@@ -10,7 +10,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** What {@link FramingTest} says, over encrypted connections. */
+/** Runs {@link FramingTest} over TLS connections. */
 @Isolated
 class TlsFramingTest extends FramingTest {
   private static Map<String, String> ofListener;
@@ -23,7 +23,7 @@ class TlsFramingTest extends FramingTest {
     ofClients = TlsContext.ofClient(authority.trusting());
   }
 
-  /** What encrypts at the listener. */
+  /** Returns the name of the listener's TLS provider. */
   String provider() {
     return "SunJSSE";
   }

@@ -16,8 +16,8 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 
 /**
- * Sends damaged bytes to a port on this machine that speaks TLS, each time on a new connection, and
- * then no more. A server that does not close it in turn fails the test.
+ * Sends corrupt bytes to a local TLS port, each time on a new connection, and then stops sending.
+ * The test fails if the server does not close the connection.
  */
 public final class TlsFuzzer {
 
@@ -39,14 +39,14 @@ public final class TlsFuzzer {
     this.hello = Arrays.copyOf(record.array(), record.position());
   }
 
-  /** In place of a handshake. */
+  /** Sends corrupt bytes instead of a handshake. */
   public void sendDamagedHello(int port) throws IOException {
     try (Socket socket = connect(port)) {
       exchange(socket, hello);
     }
   }
 
-  /** After a handshake; returns what the server said, a character for each byte. */
+  /** Sends a corrupt request after a handshake and returns the response, one character per byte. */
   public String sendDamaged(int port, byte[] request) throws IOException {
     try (Socket plain = connect(port);
         Socket socket = tls.connect(plain, HOST, port)) {
@@ -66,7 +66,7 @@ public final class TlsFuzzer {
         Arrays.copyOf(
             whole, random.nextInt(4) == 0 ? 1 + random.nextInt(2 * whole.length) : whole.length);
     for (int i = random.nextInt(4); i > 0; i--) {
-      // More often near the beginning, where types and lengths are.
+      // Prefer positions near the start, where the types and lengths are.
       damaged[random.nextInt(1 + random.nextInt(damaged.length))] = (byte) random.nextInt();
     }
     ByteArrayOutputStream said = new ByteArrayOutputStream();
@@ -80,7 +80,7 @@ public final class TlsFuzzer {
               .formatted(seed, socket, HexFormat.of().formatHex(damaged)),
           open);
     } catch (SocketException | SSLException reset) {
-      // As good as closed.
+      // Treat this as a closed connection.
     }
     return said.toString(ISO_8859_1);
   }

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Who is let in by an encrypted listener, and what the others are told. */
+/** Tests which clients a TLS listener accepts and how it rejects the others. */
 @Isolated
 @Timeout(60)
 class TlsHandshakeTest {
@@ -49,11 +49,11 @@ class TlsHandshakeTest {
   @BeforeAll
   static void issue(@TempDir Path directory, @TempDir Path elsewhere) throws Exception {
     authority = new TestCertificates(directory, "authority");
-    // Of the same name, or its clients would not even show their certificates.
+    // The CA needs the same name, or its clients would not even present their certificates.
     stranger = new TestCertificates(elsewhere, "authority");
   }
 
-  /** What encrypts at the listener. */
+  /** Returns the name of the listener's TLS provider. */
   String provider() {
     return "SunJSSE";
   }
@@ -88,7 +88,7 @@ class TlsHandshakeTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"TLSv1.2", "TLSv1.3"})
-  void aCertificateSaysWhoAsks(String version) throws Exception {
+  void clientCertificateDeterminesPrincipal(String version) throws Exception {
     List<String> users = WireServer.recording();
     Map<String, String> settings = new HashMap<>();
     settings.put("ssl.client.auth", "required");
@@ -102,7 +102,7 @@ class TlsHandshakeTest {
   }
 
   @Test
-  void whoHasNoCertificateIsAnonymousWhereNoneIsRequired() throws Exception {
+  void clientWithoutCertificateIsAnonymousIfNoneIsRequired() throws Exception {
     List<String> users = WireServer.recording();
     try (WireServer server = start(Map.of("ssl.client.auth", "requested"), Clock.system(), users);
         WireClient client = server.connect()) {
@@ -113,7 +113,7 @@ class TlsHandshakeTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"TLSv1.2", "TLSv1.3"})
-  void whoMustShowACertificateAndHasNoneOrAForeignOneIsRefused(String version) throws Exception {
+  void rejectsMissingOrUntrustedCertificateIfRequired(String version) throws Exception {
     Map<String, String> strange = new HashMap<>(stranger.of("eve"));
     strange.putAll(authority.trusting());
     try (WireServer server =
@@ -139,7 +139,7 @@ class TlsHandshakeTest {
   }
 
   @Test
-  void aClientThatDoesNotTrustTheNodeIsToldOf() throws Exception {
+  void logsClientThatDoesNotTrustTheNode() throws Exception {
     try (WireServer server = start(Map.of(), Clock.system(), List.of());
         LoggedWarnings warnings = new LoggedWarnings()) {
       assertThatThrownBy(() -> exchange(server, trusting(stranger.trusting())))
@@ -151,7 +151,7 @@ class TlsHandshakeTest {
   }
 
   @Test
-  void whatIsNoHandshakeClosesTheConnectionWithOneLine() throws Exception {
+  void invalidHandshakeClosesConnectionAndLogsOneLine() throws Exception {
     try (WireServer server = start(Map.of(), Clock.system(), List.of());
         LoggedWarnings warnings = new LoggedWarnings()) {
       try (WireClient plain = new WireClient(server.port())) {
@@ -179,13 +179,13 @@ class TlsHandshakeTest {
     try {
       assertThat(client.in().readNBytes(100).length).as("an alert at most").isLessThan(100);
     } catch (SocketException reset) {
-      // The rest of what it sent was not read.
+      // The server did not read the rest of the input.
     }
   }
 
-  /** One that only looks whether the port is open is no news. */
+  /** A client that only probes whether the port is open is not logged. */
   @Test
-  void whoDoesNotGetOnWithTheHandshakeIsClosed() throws Exception {
+  void closesConnectionWithStalledHandshake() throws Exception {
     ManualClock clock = new ManualClock();
     try (WireServer server = start(Map.of(), clock, WireServer.recording());
         LoggedWarnings warnings = new LoggedWarnings();
@@ -220,7 +220,7 @@ class TlsHandshakeTest {
     }
   }
 
-  /** Has each byte to the node come by itself. */
+  /** Forwards the client's bytes to the node one at a time. */
   private static void relay(ServerSocket accepting, int port) {
     try (Socket client = accepting.accept();
         Socket node = new Socket(InetAddress.getLoopbackAddress(), port)) {
@@ -231,7 +231,7 @@ class TlsHandshakeTest {
                 try {
                   node.getInputStream().transferTo(client.getOutputStream());
                 } catch (IOException closed) {
-                  // The client has all that it wanted.
+                  // The client has received everything it needed.
                 }
               });
       OutputStream out = node.getOutputStream();
@@ -242,13 +242,16 @@ class TlsHandshakeTest {
       node.shutdownOutput();
       back.join();
     } catch (IOException | InterruptedException closed) {
-      // Either side has ended, which the test sees.
+      // One side closed the connection, which the test detects.
     }
   }
 
-  /** With TLS 1.3 a second handshake is new keys; with 1.2 it would cost the node only. */
+  /**
+   * In TLS 1.3 a second handshake is a key update. In TLS 1.2 it is a renegotiation, which would
+   * only load the node.
+   */
   @Test
-  void keysMayBeRenewedAndHandshakesNotBegunAnew() throws Exception {
+  void allowsKeyUpdateButRejectsRenegotiation() throws Exception {
     try (WireServer server = start(Map.of(), Clock.system(), WireServer.recording())) {
       try (SSLSocket socket = open(server, "TLSv1.3")) {
         for (int i = 0; i < 3; i++) {

@@ -29,14 +29,18 @@ public final class WireClient implements Closeable {
   }
 
   /**
-   * @param receiveBufferBytes small for a peer that takes little; 0 for the default
+   * Connects without TLS or SASL.
+   *
+   * @param receiveBufferBytes a small value to simulate a slow reader, or 0 for the default
    */
   WireClient(int port, int receiveBufferBytes) throws IOException {
     this(port, receiveBufferBytes, PeerSecurity.NONE);
   }
 
   /**
-   * @param security what the listener asks for
+   * Connects with the given security settings.
+   *
+   * @param security the settings that the listener requires
    */
   WireClient(int port, int receiveBufferBytes, PeerSecurity security) throws IOException {
     Socket connected = new Socket();
@@ -51,7 +55,7 @@ public final class WireClient implements Closeable {
     in = new DataInputStream(socket.getInputStream());
   }
 
-  /** A whole frame, with its size field. */
+  /** Returns a complete frame, including its size field. */
   public static byte[] frame(ApiKeys api, int version, int correlationId, ApiMessage body) {
     short headerVersion = api.requestHeaderVersion((short) version);
     RequestHeaderData fields =
@@ -79,14 +83,14 @@ public final class WireClient implements Closeable {
     socket.getOutputStream().write(bytes, from, to - from);
   }
 
-  /** The next answer, without its size field: from the correlation id on. */
+  /** Returns the next response without its size field, starting at the correlation id. */
   public ByteBuffer receive() throws IOException {
     byte[] answer = new byte[in.readInt()];
     in.readFully(answer);
     return ByteBuffer.wrap(answer);
   }
 
-  /** The next answer's body; its header must carry the correlation id. */
+  /** Returns the body of the next response, whose header must have the given correlation id. */
   public <T extends ApiMessage> T receive(ApiKeys api, int version, int correlationId, T body)
       throws IOException {
     ByteBuffer answer = receive();
@@ -104,7 +108,7 @@ public final class WireClient implements Closeable {
     return body;
   }
 
-  /** Sends a request and waits for its answer's body. */
+  /** Sends a request and returns the response body. */
   public <T extends ApiMessage> T ask(ApiKeys api, int version, ApiMessage request, T answer)
       throws IOException {
     send(frame(api, version, ++requests, request));
@@ -115,12 +119,12 @@ public final class WireClient implements Closeable {
     socket.shutdownOutput();
   }
 
-  /** What comes, as it comes. */
+  /** Returns the raw input stream. */
   InputStream in() {
     return in;
   }
 
-  /** Waits for the server to close; false when it sends something instead. */
+  /** Waits for the server to close the connection. Returns false if it sends data instead. */
   public boolean isClosedByServer() throws IOException {
     try {
       return in.read() < 0;

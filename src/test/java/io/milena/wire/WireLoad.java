@@ -21,11 +21,11 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.record.internal.FileRecords;
 
 /**
- * What the transport costs by itself: a server whose handlers answer at once, loaded by another
- * process, and the CPU seconds of the server's process (compilation and collection included) per
- * million requests and per GB.
+ * Measures the overhead of the transport alone. Another process generates load on a server whose
+ * handlers respond immediately. The result is the CPU seconds of the server process (including JIT
+ * compilation and garbage collection) per million requests and per GB.
  *
- * <pre>java -cp ... io.milena.wire.WireLoad [seconds a run, default 4]</pre>
+ * <pre>java -cp ... io.milena.wire.WireLoad [seconds per run, default 4]</pre>
  */
 final class WireLoad {
   private static final int FETCH_BYTES = 1024 * 1024;
@@ -60,7 +60,7 @@ final class WireLoad {
               Clock.system());
       server.start();
       int port = server.ports().get("PLAINTEXT");
-      // The first round of all is the warm-up of the just-in-time compiler.
+      // The first round warms up the JIT compiler.
       for (int round = 0; round < 3; round++) {
         System.out.println(round == 0 ? "cold" : "warm " + round);
         run(server, port, "produce", 10, 1, 1024, seconds);
@@ -74,7 +74,7 @@ final class WireLoad {
     }
   }
 
-  /** The defaults; {@code -Dloops=N} for another number of event loops. */
+  /** Returns the default configuration; {@code -Dloops=N} overrides the number of event loops. */
   private static WireConfig config() {
     WireConfig defaults = WireConfig.defaults();
     return new WireConfig(

@@ -17,10 +17,10 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import org.apache.kafka.common.Uuid;
 
-/** A server on a free port for one test; closing it checks that all buffers came back. */
+/** A server on a free port for one test. Closing it verifies that all buffers were released. */
 public final class WireServer implements AutoCloseable {
 
-  /** Lets everybody do everything. */
+  /** A guard that allows every operation. */
   public static final Guard GUARD =
       new Guard(
           Authorizer.NONE,
@@ -55,7 +55,7 @@ public final class WireServer implements AutoCloseable {
     return started;
   }
 
-  /** One whose listener asks something of its clients, who do it. */
+  /** Starts a server with a secured listener and matching client settings. */
   static WireServer start(
       ListenerSecurity security,
       PeerSecurity ofClients,
@@ -68,14 +68,14 @@ public final class WireServer implements AutoCloseable {
     return started;
   }
 
-  /** Of a node that does not serve yet. */
+  /** Starts a server that accepts connections for a node that is not serving yet. */
   static WireServer accept(
       WireConfig config, Clock clock, List<ApiHandler> handlers, List<PrivateApi> privateApis)
       throws IOException {
     return accept(ListenerSecurity.NONE, PeerSecurity.NONE, config, clock, handlers, privateApis);
   }
 
-  /** The same, with a listener that asks something of its connections. */
+  /** Starts a server with a secured listener for a node that is not serving yet. */
   static WireServer accept(
       ListenerSecurity security,
       PeerSecurity ofClients,
@@ -97,7 +97,7 @@ public final class WireServer implements AutoCloseable {
     return new WireServer(server, ofClients);
   }
 
-  /** Two loops and the defaults. */
+  /** Returns the default configuration with two event loops. */
   static WireConfig config() {
     return config(
         WireConfig.REQUEST_MAX_BYTES_DEFAULT, WireConfig.QUEUED_REQUEST_MAX_BYTES_DEFAULT);
@@ -145,7 +145,7 @@ public final class WireServer implements AutoCloseable {
     assertThat(metrics().connectionsOpen()).isZero();
   }
 
-  /** Everything a test asked of a handler, in order. */
+  /** Returns a thread-safe list for recording handler calls in order. */
   static <T> List<T> recording() {
     return java.util.Collections.synchronizedList(new ArrayList<>());
   }

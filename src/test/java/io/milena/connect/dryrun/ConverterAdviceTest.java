@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 class ConverterAdviceTest {
 
   @Test
-  void theConverterIsToldByTheBytes() {
+  void infersConverterFromRecordBytes() {
     Map.of(
             "{\"a\": 1}",
             "key.converter.schemas.enable = false",

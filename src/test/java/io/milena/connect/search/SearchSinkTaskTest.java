@@ -32,7 +32,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** With the answers that a real engine gives only on bad days; ConnectChainIT has a real one. */
+/**
+ * Uses the responses that a real search engine returns only during failures. ConnectChainIT tests
+ * against a real engine.
+ */
 class SearchSinkTaskTest {
 
   private static final String PLACEHOLDER = "__debezium_unavailable_value";
@@ -117,7 +120,7 @@ class SearchSinkTaskTest {
 
   @ParameterizedTest
   @ValueSource(ints = {403, 409, 429, 503})
-  void whatIsNotADocumentsFaultIsTriedAgainAndLeavesNoLetterTwice(int status) {
+  void retriesTransientFailuresWithoutDuplicateDeadLetters(int status) {
     List<SinkRecord> batch =
         List.of(
             record(0, "", Map.of()),
@@ -132,7 +135,7 @@ class SearchSinkTaskTest {
   }
 
   @Test
-  void anAnswerThatLacksDocumentsAcknowledgesNone() {
+  void responseWithMissingDocumentsAcknowledgesNone() {
     answer();
     assertThatThrownBy(() -> task.put(List.of(record(0, "a", Map.of()))))
         .isInstanceOf(RetriableException.class);

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 class WorkerLogsTest {
 
   @Test
-  void passwordsOfAddressesAreNeitherInMessagesNorInTraces(@TempDir Path directory) {
+  void masksUrlPasswordsInMessagesAndStackTraces(@TempDir Path directory) {
     Path file = directory.resolve("log");
     LoggerContext context = new LoggerContext();
     context.setMDCAdapter(new LogbackMDCAdapter());

@@ -24,7 +24,7 @@ class WorkerSettingsTest {
     "listeners, http://127.0.0.1.example:8083",
     "admin.listeners, http://0.0.0.0:8084"
   })
-  void aRestPortThatWouldGiveRightsAwayTakesAPassword(String setting, String value) {
+  void restPortThatWouldExposePermissionsRequiresPassword(String setting, String value) {
     for (String none : List.of("", "${env:MILENA_NOT_SET}")) {
       assertThatThrownBy(() -> of(Map.of(setting, value, WorkerDirectory.REST_PASSWORD, none)))
           .hasMessageContaining("set milena.rest.password");
@@ -34,12 +34,14 @@ class WorkerSettingsTest {
   }
 
   @Test
-  void anExtensionOfOnesOwnDoesNotPushTheGuardOut() {
+  void customRestExtensionDoesNotReplaceGuard() {
     assertThat(of(Map.of("rest.extension.classes", "a.Mine")))
         .containsEntry("rest.extension.classes", "a.Mine," + RestGuard.class.getName());
   }
 
-  /** With Kafka's minute a new sink has no offsets, and no lag, for that long. */
+  /**
+   * With Kafka's default of one minute, a new sink would show no offsets and no lag for that long.
+   */
   @Test
   void offsetsAreCommittedWithinSeconds() {
     assertThat(Integer.parseInt(of(Map.of()).get("offset.flush.interval.ms"))).isLessThan(10_000);

@@ -26,7 +26,7 @@ class OverviewTest {
   }
 
   @Test
-  void eachPartIsAsItsOwnWorkerToldLast() {
+  void eachPartReflectsLatestReportOfItsWorker() {
     Overview overview = Overview.of(List.of(report("a", 1), report("b", 10), report("a", 100)));
     assertThat(overview.pipelines().getFirst().rate()).isEqualTo(110);
     assertThat(overview.workerToAsk()).contains("a");
@@ -47,7 +47,7 @@ class OverviewTest {
   }
 
   @Test
-  void whatIsNoReportIsPassedOver() {
+  void skipsInvalidReports() {
     String good = Messages.tree(report("a", 1)).toString();
     assertThat(Messages.read(good.getBytes(UTF_8), WorkerReport.class)).contains(report("a", 1));
     assertThat(List.of("", "null", "{}", "hello", good.replace("\"parts\":[", "\"parts\":[null,")))

@@ -67,7 +67,7 @@ class CodecTest {
   }
 
   @Test
-  void avroIsWhatItsLibraryReadsAndKeepsEveryDigit() throws Exception {
+  void avroMatchesAvroLibraryAndKeepsEveryDigit() throws Exception {
     AvroCodec codec = (AvroCodec) codec("AVRO", ORDER);
     byte[] payload =
         codec.fromJson(
@@ -81,7 +81,7 @@ class CodecTest {
   }
 
   @Test
-  void jsonThatIsNoSuchRecordIsToldWhere() throws Exception {
+  void reportsLocationWhereJsonViolatesSchema() throws Exception {
     Codec codec = codec("AVRO", ORDER);
     refused(() -> codec.fromJson("{}"), "$.id is missing");
     refused(() -> codec.fromJson("{\"id\":9223372036854775808}"), "$.id: long expected");
@@ -94,7 +94,7 @@ class CodecTest {
   }
 
   @Test
-  void whatAvroOnlyClaimsCostsNothing() throws Exception {
+  void bogusAvroLengthsConsumeNoResources() throws Exception {
     Codec codec = codec("AVRO", ORDER);
     refused(
         () -> codec.validate(hex("0202feffffff07")),
@@ -171,7 +171,7 @@ class CodecTest {
   }
 
   @Test
-  void whatProtobufOnlyClaimsCostsNothing() throws Exception {
+  void bogusProtobufLengthsConsumeNoResources() throws Exception {
     Codec codec = codec("PROTOBUF", FILE, ITEM);
     refused(() -> codec.toJson(hex("0affffff7f")), "ended unexpectedly");
     refused(() -> codec.toJson(hex("0a00".repeat(500_000))), "too large");
@@ -183,7 +183,7 @@ class CodecTest {
   }
 
   @Test
-  void damagedPayloadsAreReadOrRefusedAndNothingElse() throws Exception {
+  void corruptPayloadsAreDecodedOrRejectedCleanly() throws Exception {
     Random random = new Random(1);
     Map.of(
             codec("AVRO", ORDER),
@@ -225,7 +225,7 @@ class CodecTest {
   }
 
   @Test
-  void validationThatWouldTakeForEverEnds() throws Exception {
+  void runawayValidationTerminates() throws Exception {
     Codec pattern = codec("JSON", "{\"pattern\":\"^(.*a){20}$\"}");
     refused(() -> pattern.fromJson('"' + "a".repeat(100) + "!\""), "does not match");
     assertThatThrownBy(() -> codec("JSON", "{\"pattern\":\"((a{999}){999}){999}\"}"))

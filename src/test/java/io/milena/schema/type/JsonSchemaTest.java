@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What readers with one JSON Schema make of what was written with another. */
+/** Tests whether a reader with one JSON Schema can read data written with another. */
 class JsonSchemaTest {
 
   private static ParsedSchema parse(String text) throws InvalidSchemaException {
@@ -67,7 +67,8 @@ class JsonSchemaTest {
           {'$ref':'#/definitions/n','definitions':{'n':{'type':'integer'}}} | {'type':'number'}                        | reads
           {'$ref':'#/$defs/n','$defs':{'n':{'type':'string'}}} | {'type':'number'}                                     | fails
           """)
-  void readersTakeWhatWasAllowed(String writer, String reader, String outcome) throws Exception {
+  void readerMustAcceptEverythingWriterAllowed(String writer, String reader, String outcome)
+      throws Exception {
     List<String> why = parse(reader).incompatibilities(parse(writer));
     assertThat(why.isEmpty()).as(why.toString()).isEqualTo(outcome.equals("reads"));
   }
@@ -186,10 +187,10 @@ class JsonSchemaTest {
         .isNotEmpty();
   }
 
-  /** Each choice doubles the number of ways. */
+  /** Each choice doubles the number of paths to compare. */
   @Test
   @Timeout(20)
-  void comparisonsEnd() throws Exception {
+  void exponentialComparisonsTerminate() throws Exception {
     StringBuilder text = new StringBuilder("{'$ref':'#/definitions/d0','definitions':{");
     for (int i = 0; i < 60; i++) {
       String next = "{'$ref':'#/definitions/d%d'}".formatted(i + 1);
@@ -201,7 +202,7 @@ class JsonSchemaTest {
   }
 
   @Test
-  void whatIsReferredToComesFromReferencesAndNeverFromElsewhere() throws Exception {
+  void resolvesRefsOnlyFromRegisteredReferences() throws Exception {
     String text = "{\"properties\":{\"a\":{\"$ref\":\"http://127.0.0.1:1/a.json\"}}}";
     assertThatThrownBy(() -> ParsedSchema.of("JSON", text, List.of(), true))
         .hasMessageContaining("remote references are not fetched");
@@ -214,7 +215,7 @@ class JsonSchemaTest {
   }
 
   @Test
-  void oneSchemaIsTheSameHoweverItIsWritten() throws Exception {
+  void equivalentSpellingsAreTheSameSchema() throws Exception {
     assertThat(parse("{ 'type' : 'object', 'title':'x' }").whole())
         .isEqualTo(parse("{'title':'x','type':'object'}").whole());
     assertThat(parse("{ 'maximum' : 1.00 }").text()).isEqualTo("{\"maximum\":1.00}");
@@ -234,7 +235,7 @@ class JsonSchemaTest {
           [1]                           | must be an object or
           {'type'                       | invalid JSON
           """)
-  void whatIsNoSchemaIsRefused(String text, String why) {
+  void rejectsInvalidSchemas(String text, String why) {
     assertThatThrownBy(() -> parse(text)).hasMessageContaining(why);
   }
 
@@ -243,7 +244,7 @@ class JsonSchemaTest {
   }
 
   @Test
-  void hundredsOfChoicesMayStayOrGrow() throws Exception {
+  void hundredsOfChoicesCanBeKeptOrExtended() throws Exception {
     String codes = "{'oneOf':[%s]}";
     assertThat(
             parse(codes.formatted(many("{'const':%d}", 501)))
@@ -252,7 +253,7 @@ class JsonSchemaTest {
   }
 
   @Test
-  void whatWouldFillTheHeapIsCutShort() throws Exception {
+  void limitsWorkThatWouldExhaustHeap() throws Exception {
     ParsedSchema open = parse("{'properties':{'a':{}}}");
     for (String nothing : List.of("(?i)", "?(?i)", "\\\\Q\\\\E")) {
       assertThat(
@@ -272,7 +273,7 @@ class JsonSchemaTest {
   }
 
   @Test
-  void leniencyDoesNotTakeAChangedPropertyForANewOne() throws Exception {
+  void lenientPolicyDoesNotTreatChangedPropertyAsNew() throws Exception {
     String wrapped = "{'type':'object','allOf':[{'properties':{'id':{'type':'%s'}%s}}]}";
     ParsedSchema writer = parse(wrapped.formatted("string", ""));
     assertThat(parse(wrapped.formatted("integer", "")).lenientIncompatibilities(writer))

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What readers with one Protobuf file make of what was written with another. */
+/** Tests whether a reader with one Protobuf file can read data written with another. */
 class ProtobufSchemaTest {
 
   private static ParsedSchema parse(String text) throws InvalidSchemaException {
@@ -57,13 +57,13 @@ class ProtobufSchemaTest {
           message A { oneof o { int32 a = 1; int32 b = 2; } } | message A { oneof o { int32 a = 1; } int32 b = 2; } | reads
           message A { oneof o { int32 a = 1; } }    | message A { oneof o { int32 a = 1; int32 b = 2; } } | reads
           """)
-  void fieldsGoByTheirNumbers(String writer, String reader, String outcome) throws Exception {
+  void matchesFieldsByNumber(String writer, String reader, String outcome) throws Exception {
     List<String> why = parse(file(reader)).incompatibilities(parse(file(writer)));
     assertThat(why.isEmpty()).as(why.toString()).isEqualTo(outcome.equals("reads"));
   }
 
   @Test
-  void packagesStayAndRequiredFieldsToo() throws Exception {
+  void packageAndRequiredFieldsMustNotChange() throws Exception {
     assertThat(
             parse("syntax = \"proto3\"; package other; message A { }")
                 .incompatibilities(parse(file("message A { }"))))
@@ -86,7 +86,7 @@ class ProtobufSchemaTest {
           message A {                               | schema.proto
           import "b.proto";                         | not among the references
           """)
-  void whatIsNoFileIsRefused(String parts, String why) {
+  void rejectsInvalidFiles(String parts, String why) {
     assertThatThrownBy(() -> parse(file(parts))).hasMessageContaining(why);
   }
 
@@ -100,7 +100,7 @@ class ProtobufSchemaTest {
   }
 
   @Test
-  void customOptionsAndThePlacesOfMessagesSurviveADescriptor() throws Exception {
+  void customOptionsAndMessagePositionsSurviveDescriptorRoundTrip() throws Exception {
     ParsedSchema schema =
         parse(
             file(
@@ -131,9 +131,9 @@ class ProtobufSchemaTest {
         .isZero();
   }
 
-  /** Clients in Python and JavaScript speak descriptors, those in Java texts. */
+  /** Python and JavaScript clients send descriptors, whereas Java clients send text. */
   @Test
-  void aDescriptorSaysWhatTheTextSays() throws Exception {
+  void descriptorIsEquivalentToText() throws Exception {
     String text =
         """
         syntax = "proto3";
@@ -191,7 +191,7 @@ class ProtobufSchemaTest {
   }
 
   @Test
-  void whatIsImportedIsComparedToo() throws Exception {
+  void comparesImportedTypes() throws Exception {
     assertThat(withAmount("string").incompatibilities(withAmount("int32"))).isNotEmpty();
     assertThat(withAmount("int64").incompatibilities(withAmount("int32"))).isEmpty();
   }

@@ -28,7 +28,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What is written is read again; what is not of the format is refused, and nothing else fails. */
+/**
+ * Tests that messages survive a round trip and that malformed input is rejected without any other
+ * failure.
+ */
 class ExchangeFormatTest {
   private static final int SEEDS = 300;
   private static final int FILE_BYTES = 200_000;
@@ -54,7 +57,7 @@ class ExchangeFormatTest {
   }
 
   @Test
-  void requests() throws Exception {
+  void requestsRoundTrip() throws Exception {
     for (long seed = 0; seed < SEEDS; seed++) {
       Random random = new Random(seed);
       List<String> written = new ArrayList<>();
@@ -67,7 +70,7 @@ class ExchangeFormatTest {
   }
 
   @Test
-  void damagedRequests() {
+  void corruptRequestsFailCleanly() {
     for (long seed = 0; seed < 20L * SEEDS; seed++) {
       Random random = new Random(seed);
       boolean poll = random.nextBoolean();
@@ -82,7 +85,7 @@ class ExchangeFormatTest {
   }
 
   @Test
-  void answers() throws Exception {
+  void responsesRoundTrip() throws Exception {
     ExchangeAnswer answer = new ExchangeAnswer();
     for (long seed = 0; seed < SEEDS; seed++) {
       List<String> written = new ArrayList<>();
@@ -94,7 +97,7 @@ class ExchangeFormatTest {
   }
 
   @Test
-  void damagedAnswers() throws Exception {
+  void corruptResponsesFailCleanly() throws Exception {
     ExchangeAnswer answer = new ExchangeAnswer();
     for (long seed = 0; seed < 5L * SEEDS; seed++) {
       Random random = new Random(seed);
@@ -108,7 +111,7 @@ class ExchangeFormatTest {
   }
 
   @Test
-  void refusal() throws Exception {
+  void errorResponseRoundTrips() throws Exception {
     ExchangeAnswer answer = new ExchangeAnswer();
     answer(answer, new Random(1), new ArrayList<>());
     answer.refuse(Errors.STALE_BROKER_EPOCH);
@@ -268,7 +271,7 @@ class ExchangeFormatTest {
         });
   }
 
-  /** The answer as the network would take it. */
+  /** Returns the response as it would be written to the network. */
   private static ByteBuffer body(ExchangeAnswer answer) {
     int size = answer.memoryBytes() + answer.recordsBytes();
     ByteBuffer target = ByteBuffer.allocate(size);
@@ -322,7 +325,7 @@ class ExchangeFormatTest {
     }
   }
 
-  /** What a request says, in order. */
+  /** Records the contents of a request in order. */
   private static final class Recording implements ExchangeRequestReader.Sink {
     final List<String> told = new ArrayList<>();
 

@@ -41,8 +41,9 @@ import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What of a node takes part in the exchange: listener, both sides of it, replicas without actors.
- * It has an image of its own, so that nodes may lag behind each other; replicas follow it at once.
+ * The parts of a node that take part in replication: the listener, the leader and follower sides,
+ * and replicas without actors. Each node has its own metadata image, so nodes can lag behind each
+ * other. Replicas apply image changes immediately.
  */
 final class ExchangeNode implements MetadataService, ReplicaDirectory, AutoCloseable {
   static final Uuid CLUSTER = new Uuid(7, 7);
@@ -61,13 +62,13 @@ final class ExchangeNode implements MetadataService, ReplicaDirectory, AutoClose
   private final FollowerLinks following;
   private volatile MetadataImage image = MetadataImage.EMPTY;
 
-  /** Of its registration, as the node believes. */
+  /** The epoch that this node believes its registration has. */
   volatile long nodeEpoch;
 
-  /** The newest version of the exchange that this node serves as a leader. */
+  /** The newest version of the replica fetch protocol that this node serves as a leader. */
   volatile short newestVersion = ExchangeFormat.VERSION;
 
-  /** Nodes that said anything to this one. */
+  /** The nodes from which this node has received a message. */
   final Set<Integer> heard = ConcurrentHashMap.newKeySet();
 
   ExchangeNode(int id, Path directory) throws IOException {
@@ -117,12 +118,12 @@ final class ExchangeNode implements MetadataService, ReplicaDirectory, AutoClose
                     : method.invoke(api, arguments));
   }
 
-  /** Where the other nodes reach it. */
+  /** Returns the port that other nodes connect to. */
   int port() {
     return relay.port();
   }
 
-  /** What its followers' links run through. */
+  /** Returns the relay that the followers' connections pass through. */
   Relay relay() {
     return relay;
   }
@@ -135,7 +136,7 @@ final class ExchangeNode implements MetadataService, ReplicaDirectory, AutoClose
     return leading;
   }
 
-  /** The registration of a node. */
+  /** Returns the registration record of a node. */
   static MetadataRecord registered(int id, long nodeEpoch, int port) {
     return new MetadataRecord.NodeRegistered(
         new NodeImage(
@@ -153,7 +154,7 @@ final class ExchangeNode implements MetadataService, ReplicaDirectory, AutoClose
             0));
   }
 
-  /** A set whose assigned replicas are all in sync. */
+  /** Returns the record of a replica set whose assigned replicas are all in sync. */
   static MetadataRecord led(int setId, List<Integer> nodes, int leader, int epoch) {
     return new MetadataRecord.ReplicaSetChanged(
         new ReplicaSetImage(
@@ -161,7 +162,7 @@ final class ExchangeNode implements MetadataService, ReplicaDirectory, AutoClose
             false));
   }
 
-  /** This node's image moves on. */
+  /** Applies records to this node's metadata image. */
   synchronized void apply(MetadataRecord... records) {
     MetadataReplay.Applied applied =
         MetadataReplay.apply(image, image.appliedIndex() + 1, List.of(records));

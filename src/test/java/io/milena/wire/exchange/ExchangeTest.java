@@ -59,7 +59,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
-/** Leaders and followers of two or three nodes over real sockets and real logs. */
+/** Tests replication between two or three nodes over real sockets and real logs. */
 @Timeout(240)
 class ExchangeTest {
   private static final Uuid TOPIC = new Uuid(5, 5);
@@ -106,7 +106,7 @@ class ExchangeTest {
     return node(node).replica("t", partition);
   }
 
-  /** A record on its way. */
+  /** A record in flight. */
   private record Sent(int partition, byte[] value, CompletableFuture<AppendOutcome> reply) {
     AppendOutcome outcome() {
       await("acknowledged", reply::isDone);
@@ -131,7 +131,7 @@ class ExchangeTest {
         .toCompletableFuture();
   }
 
-  /** A node that speaks the exchange in another version only. */
+  /** A node that supports only a different version of the replica fetch protocol. */
   private record Newer() implements PrivateApi {
     @Override
     public short key() {
@@ -161,7 +161,7 @@ class ExchangeTest {
   }
 
   @Test
-  void leaderOfAReleaseWithNoVersionInCommonIsNamed() throws Exception {
+  void reportsLeaderWithNoCommonVersion() throws Exception {
     Logger logger = (Logger) LoggerFactory.getLogger(KeptConnection.class);
     ListAppender<ILoggingEvent> logged = new ListAppender<>();
     logged.start();
@@ -274,7 +274,7 @@ class ExchangeTest {
         await("what is not named is not throttled", () -> isCaughtUp(from, other));
       }
     }
-    // What it had asked for before it was throttled it may still get.
+    // The follower may still receive what it requested before it was throttled.
     long before = replica(3, 2).view().log().logEndOffset();
     assertThat(before).isLessThan(20);
     limited.throttle().limit(1, 1, System.nanoTime());
@@ -293,20 +293,20 @@ class ExchangeTest {
 
   /** KIP-73. */
   @Test
-  void aThrottledLeaderHoldsBackWhatItSendsToWhoIsNotInSync() {
+  void throttledLeaderLimitsDataSentToOutOfSyncReplicas() {
     node(1).throttle().limit(0, ReplicationQuota.UNLIMITED, System.nanoTime());
     throttle(ReplicationThrottle.LEADING, "2:1,3:2");
     assertThrottled(node(1));
   }
 
   @Test
-  void aThrottledFollowerHoldsBackWhatItAsksFor() {
+  void throttledFollowerLimitsItsFetches() {
     node(3).throttle().limit(ReplicationQuota.UNLIMITED, 0, System.nanoTime());
     throttle(ReplicationThrottle.FOLLOWING, "2:3,1:2");
     assertThrottled(node(3));
   }
 
-  /** Everything in a log, from its start on. */
+  /** Returns all bytes of a log from its start offset. */
   private static byte[] bytes(LogView log) {
     try {
       ByteBuffer all = ByteBuffer.allocate((int) log.sizeBytes());
@@ -383,7 +383,7 @@ class ExchangeTest {
   }
 
   @Test
-  void everyReplicaGetsEveryByteAndTheLeaderHearsOfIt() {
+  void replicatesEveryByteAndReportsProgressToLeader() {
     for (int round = 0; round < 5; round++) {
       assertAcknowledged(appendMany(1, 100));
     }
@@ -393,7 +393,7 @@ class ExchangeTest {
   }
 
   @Test
-  void nodesHearOfEachOtherEvenWhenThereAreNoRecords() {
+  void nodesStayInContactWithoutRecords() {
     assertAcknowledged(List.of(append(1, 0, 10)));
     awaitEqual(1, 2, 3);
     nodes.forEach(node -> node.heard.clear());
@@ -423,7 +423,7 @@ class ExchangeTest {
   }
 
   @Test
-  void replicaThatTakesNothingHoldsBackOnlyItself() {
+  void blockedReplicaDelaysOnlyItself() {
     LinkedBlockingQueue<Runnable> stuck = new LinkedBlockingQueue<>();
     replica(2, 0).taking = stuck::add;
     Sent waiting = append(1, 0, 100);
@@ -476,7 +476,7 @@ class ExchangeTest {
             stuck.add(task);
           };
     }
-    // What is stuck comes through a little at a time.
+    // Let the blocked appends through a few at a time.
     while (!appended.stream().allMatch(sent -> sent.reply().isDone())) {
       await(
           "more of it",
@@ -495,7 +495,7 @@ class ExchangeTest {
   }
 
   @Test
-  void fullDiskAtTheFollowerIsTriedAgain() {
+  void followerRetriesAfterFullDisk() {
     replica(2, 0).refusals.set(5);
     List<Sent> appended = List.of(append(1, 0, 10), append(1, 1, 10));
     assertAcknowledged(appended);
@@ -504,7 +504,7 @@ class ExchangeTest {
   }
 
   @Test
-  void lostLinksComeBack() {
+  void reconnectsAfterConnectionLoss() {
     for (int round = 0; round < 10; round++) {
       node(1).relay().cutAfter(random.nextInt(200_000));
       assertAcknowledged(appendMany(1, 100));
@@ -513,10 +513,10 @@ class ExchangeTest {
   }
 
   @Test
-  void followersOfAnotherLeaderTruncateWhatItDoesNotHave() {
+  void followersTruncateRecordsThatNewLeaderLacks() {
     assertAcknowledged(appendMany(1, 50));
     awaitEqual(1, 2, 3);
-    // Node 1 appends what nobody else gets, in an epoch that the others left behind.
+    // Node 1 appends records in a stale epoch, so no other node receives them.
     node(2).apply(led(SET, List.of(1, 2, 3), 2, 2));
     node(3).apply(led(SET, List.of(1, 2, 3), 2, 2));
     for (int p = 0; p < PARTITIONS; p++) {
@@ -544,7 +544,7 @@ class ExchangeTest {
       appended.addAll(appendMany(leader, 40));
     }
     awaitEqual(1 + (epoch - 1) % 3, IntStream.of(1, 2, 3).toArray());
-    // What was acknowledged by one leader is with the last one, where it was.
+    // Every acknowledged record must be on the final leader, at the same offset.
     List<List<Record>> logs = new ArrayList<>();
     for (int p = 0; p < PARTITIONS; p++) {
       List<Record> records = new ArrayList<>();
@@ -564,13 +564,13 @@ class ExchangeTest {
   }
 
   @Test
-  void whatIsOverFromOneConnectionTakesNothingFromTheNext() {
+  void stateOfClosedConnectionDoesNotAffectNextOne() {
     int last = PARTITIONS - 1;
     LinkedBlockingQueue<Runnable> stuck = new LinkedBlockingQueue<>();
     replica(3, last).taking = stuck::add;
     Sent first = append(1, last, 10);
     await("the answer is with the replica", () -> !stuck.isEmpty());
-    // It follows nothing of node 1 for a moment, and then cannot reach it at once.
+    // Node 3 briefly stops following node 1, and then cannot reconnect immediately.
     node(3).apply(led(SET, List.of(1, 2, 3), 2, 2));
     await("the link is closed", () -> node(1).leading().sessionCount() == 1);
     node(3).apply(registered(1, 1, 1), led(SET, List.of(1, 2, 3), 1, 3));
@@ -585,7 +585,7 @@ class ExchangeTest {
   }
 
   @Test
-  void followerBelowTheLeadersLogBeginsAnew() {
+  void followerBelowLeaderLogStartResetsItsLog() {
     node(3).apply(led(SET, List.of(1, 2, 3), -1, 2));
     node(1).apply(led(SET, List.of(1, 2, 3), 1, 2));
     node(2).apply(led(SET, List.of(1, 2, 3), 1, 2));
@@ -602,7 +602,7 @@ class ExchangeTest {
   }
 
   @Test
-  void logStartOffsetsTravelBothWays() {
+  void logStartOffsetsPropagateInBothDirections() {
     assertAcknowledged(List.of(append(1, 0, 10), append(1, 0, 10)));
     awaitEqual(1, 2, 3);
     replica(1, 0).advanceLogStartOffset(1);
@@ -613,7 +613,7 @@ class ExchangeTest {
   }
 
   @Test
-  void nodeOfAnEarlierLifeIsRefusedAndTheNewOneServed() {
+  void rejectsOldIncarnationAndServesNewOne() {
     assertAcknowledged(appendMany(1, 10));
     node(1).apply(registered(2, 12, node(2).port()));
     Sent waiting = append(1, 0, 10);
@@ -631,7 +631,7 @@ class ExchangeTest {
   }
 
   @Test
-  void imagesThatLagBehindEachOther() {
+  void toleratesLaggingMetadataImages() {
     Uuid second = new Uuid(6, 6);
     MetadataRecord created = new MetadataRecord.TopicCreated("u", second, false, List.of(SET));
     node(2).apply(created);
@@ -643,7 +643,7 @@ class ExchangeTest {
   }
 
   @Test
-  void deletedTopicIsLeftAndItsLinkWithIt() {
+  void deletingTopicStopsFetchingAndClosesLink() {
     assertAcknowledged(appendMany(1, 10));
     TestReplica gone = replica(2, 0);
     for (ExchangeNode node : nodes) {
@@ -654,7 +654,7 @@ class ExchangeTest {
   }
 
   @Test
-  void idlePartitionsSayNothing() {
+  void idlePartitionsCauseNoTraffic() {
     assertAcknowledged(appendMany(1, 20));
     awaitEqual(1, 2, 3);
     for (int attempt = 0; attempt < 20; attempt++) {
@@ -667,13 +667,13 @@ class ExchangeTest {
       if (replica(1, 0).positions.get() == heard && replica(2, 0).answers.get() == told) {
         return;
       }
-      // A machine that stalled has lost a link, after which everything is said again.
+      // A stall of the machine can drop a link, after which all partitions are sent again.
     }
     throw new AssertionError("partitions without news are spoken of again and again");
   }
 
   @Test
-  void settingsThatCannotBe() {
+  void rejectsInvalidSettings() {
     for (Map.Entry<String, int[]> wrong :
         Map.of(
                 "wait", new int[] {0, 1, 1, 0},

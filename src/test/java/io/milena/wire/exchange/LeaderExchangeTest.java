@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Who may ask a leader's node, and what it makes of frames that no follower sends. */
+/** Tests which nodes may fetch from a leader, and how the leader handles malformed frames. */
 @Timeout(240)
 class LeaderExchangeTest {
   private static final Uuid TOPIC = new Uuid(5, 5);
@@ -84,7 +84,7 @@ class LeaderExchangeTest {
   }
 
   @Test
-  void onlyNodesOfTheClusterInTheirPresentLifeAreServed() throws Exception {
+  void servesOnlyCurrentIncarnationsOfClusterNodes() throws Exception {
     assertThat(answerTo(hello())).isEqualTo(Errors.NONE);
     assertThat(answerTo(hello(new Uuid(8, 8), 1, 2, FOLLOWER_EPOCH)))
         .isEqualTo(Errors.INCONSISTENT_CLUSTER_ID);
@@ -99,7 +99,7 @@ class LeaderExchangeTest {
   }
 
   @Test
-  void positionsOfNodesThatAreRefusedDoNotCount() throws Exception {
+  void ignoresPositionsOfRejectedNodes() throws Exception {
     int before = leader.replica("t", 0).positions.get();
     Consumer<ExchangeRequestWriter> position =
         request -> {
@@ -113,7 +113,7 @@ class LeaderExchangeTest {
   }
 
   @Test
-  void framesThatAreNoneEndTheirConnection() throws Exception {
+  void malformedFramesCloseConnection() throws Exception {
     List<Consumer<ExchangeRequestWriter>> wrong =
         List.of(
             request -> request.removed(0),
@@ -140,7 +140,7 @@ class LeaderExchangeTest {
   }
 
   @Test
-  void partitionsThatAreNotHereAreWaitedFor() throws Exception {
+  void waitsForPartitionsThatAreNotLocalYet() throws Exception {
     ask(
         hello(),
         request -> {
@@ -155,7 +155,7 @@ class LeaderExchangeTest {
   }
 
   @Test
-  void bytesOfAnyKind() throws Exception {
+  void survivesRandomBytes() throws Exception {
     for (long seed = 0; seed < 300; seed++) {
       Random random = new Random(seed);
       ExchangeRequestWriter request = new ExchangeRequestWriter();
@@ -166,9 +166,9 @@ class LeaderExchangeTest {
       ByteBuffer sound = request.body();
       byte[] bytes = new byte[sound.remaining()];
       sound.get(bytes);
-      // Behind the hello, so that it is read further.
+      // Corrupt a byte after the hello, so that parsing gets past it.
       bytes[25 + random.nextInt(bytes.length - 25)] = (byte) random.nextInt();
-      // A longest wait above 0 would keep the answer.
+      // A maximum wait above 0 would delay the response.
       bytes[26] = 0;
       try {
         ask(ByteBuffer.wrap(bytes));

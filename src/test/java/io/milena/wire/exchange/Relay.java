@@ -10,13 +10,16 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Stands between two nodes, passes bytes on, and cuts its connections where a test says so. */
+/**
+ * A proxy between two nodes that forwards bytes and drops its connections when the test requests
+ * it.
+ */
 final class Relay implements AutoCloseable {
   private final int target;
   private final ServerSocket server;
   private final Set<Socket> open = ConcurrentHashMap.newKeySet();
 
-  /** How many bytes still pass, over all connections, before they are cut. */
+  /** The number of bytes left to forward, across all connections, before they are dropped. */
   private final AtomicLong budgetBytes = new AtomicLong(Long.MAX_VALUE);
 
   Relay(int targetPort) throws IOException {
@@ -29,7 +32,7 @@ final class Relay implements AutoCloseable {
     return server.getLocalPort();
   }
 
-  /** Cuts whatever is open after so many more bytes, once. */
+  /** Drops all open connections once, after the given number of additional bytes. */
   void cutAfter(long bytes) {
     budgetBytes.set(bytes);
   }
@@ -46,7 +49,7 @@ final class Relay implements AutoCloseable {
         Thread.ofVirtual().start(() -> pass(near, far));
         Thread.ofVirtual().start(() -> pass(far, near));
       } catch (IOException ended) {
-        // The relay was closed, or its target is not there.
+        // The relay was closed, or its target is unreachable.
       }
     }
   }
@@ -60,7 +63,7 @@ final class Relay implements AutoCloseable {
       for (int count = in.read(bytes); count >= 0; count = in.read(bytes)) {
         long left = budgetBytes.addAndGet(-count);
         if (left <= 0) {
-          // What still passes ends amid a frame, more often than not.
+          // The forwarded bytes usually end in the middle of a frame.
           out.write(bytes, 0, (int) Math.clamp(count + left, 0, count));
           budgetBytes.set(Long.MAX_VALUE);
           cut();
@@ -81,7 +84,7 @@ final class Relay implements AutoCloseable {
       try {
         socket.close();
       } catch (IOException ignored) {
-        // It is closed, then.
+        // The socket is closed either way.
       }
     }
   }

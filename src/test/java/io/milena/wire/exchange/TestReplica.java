@@ -32,7 +32,7 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 
-/** A replica without an actor: the real rules over a real log, under a lock. */
+/** A replica without an actor. It runs the real replication logic on a real log, under a lock. */
 final class TestReplica implements Replica {
 
   private final ServedLoad served = new ServedLoad();
@@ -43,10 +43,10 @@ final class TestReplica implements Replica {
   private final Set<Runnable> listeners = ConcurrentHashMap.newKeySet();
   private volatile ReplicaView view;
 
-  /** Takes the leader's answers, on whichever thread it likes. */
+  /** The executor that processes the leader's responses, on any thread. */
   volatile Executor taking = Runnable::run;
 
-  /** How many answers are refused for want of space, from now on. */
+  /** The number of upcoming responses to reject as if the disk were full. */
   final AtomicInteger refusals = new AtomicInteger();
 
   final AtomicInteger answers = new AtomicInteger();

@@ -48,7 +48,7 @@ class ClusterChangeHandlersTest {
   }
 
   @Test
-  void unregisteringAStoppedNodeForgetsIt() {
+  void unregisteringStoppedNodeRemovesIt() {
     UnregisterBrokerResponseData running =
         connection.ask(unregister, 0, new UnregisterBrokerRequestData().setBrokerId(2));
     assertThat(running.errorCode()).isEqualTo(Errors.INVALID_REQUEST.code());
@@ -65,7 +65,7 @@ class ClusterChangeHandlersTest {
   }
 
   @Test
-  void withoutAMetadataLeaderNothingIsDecided() {
+  void changesFailWithoutMetadataLeader() {
     UnregisterBrokerResponseData response =
         connection.ask(
             new UnregisterBrokerHandler(metadata.withoutLeader()),
@@ -75,7 +75,7 @@ class ClusterChangeHandlersTest {
   }
 
   @Test
-  void onlyWhatWorksIsNamedAsAFeature() {
+  void advertisesOnlySupportedFeatures() {
     assertThat(features())
         .isEqualTo(
             "transaction.version 0-2 2, eligible.leader.replicas.version 0-1 1, kraft.version 1-1"
@@ -93,7 +93,7 @@ class ClusterChangeHandlersTest {
   }
 
   @Test
-  void refusalIsOneOfTheWholeRequest() {
+  void rejectionAppliesToWholeRequest() {
     UpdateFeaturesResponseData refused = connection.ask(update, 2, request("group.version", 1, 1));
     assertThat(refused.errorCode()).isEqualTo(Errors.INVALID_UPDATE_VERSION.code());
     assertThat(refused.errorMessage()).contains("group.version");

@@ -147,7 +147,7 @@ class ConfigHandlersTest {
   }
 
   @Test
-  void valuesComeFromTheStrongestPlaceThatHasOne() {
+  void valuesComeFromSourceWithHighestPrecedence() {
     assertThat(describeOne(Type.TOPIC, "t", "retention.ms").value())
         .isEqualTo(Long.toString(48L * 3_600_000));
     assertThat(describeOne(Type.TOPIC, "t", "retention.ms").configSource())
@@ -167,7 +167,7 @@ class ConfigHandlersTest {
   }
 
   @Test
-  void nodeConfigsSayWhatIsReadOnly() {
+  void nodeConfigsAreMarkedReadOnly() {
     DescribeConfigsResourceResult nodeId = describeOne(Type.BROKER, "1", "node.id");
     assertThat(nodeId.value()).isEqualTo("1");
     assertThat(nodeId.readOnly()).isTrue();
@@ -175,7 +175,7 @@ class ConfigHandlersTest {
   }
 
   @Test
-  void groupsAreDescribedWithoutHavingToBeThere() {
+  void describesConfigsOfNonexistentGroups() {
     DescribeConfigsResourceResult config =
         describeOne(Type.GROUP, "g", "consumer.session.timeout.ms");
     assertThat(config.value()).isEqualTo("45000");
@@ -194,7 +194,7 @@ class ConfigHandlersTest {
     assertThat(describe(4, describing(Type.TOPIC, "t", List.of("nope"))).configs()).isEmpty();
   }
 
-  /** As by Kafka: one can look at a subscription that does not exist, and sees its defaults. */
+  /** As in Kafka, describing a subscription that does not exist returns the defaults. */
   @Test
   void logLevelsAndClientMetricsAreShown() {
     var root = describe(4, describing(Type.BROKER_LOGGER, "1", List.of("root"))).configs();
@@ -217,7 +217,8 @@ class ConfigHandlersTest {
     "CLIENT_METRICS, '',       INVALID_REQUEST,            must not be empty",
     "UNKNOWN,        m,        INVALID_REQUEST,            Unknown resource type 0",
   })
-  void whatCannotBeDescribedIsRefusedByName(Type type, String name, Errors error, String message) {
+  void rejectsInvalidDescribeResourcesIndividually(
+      Type type, String name, Errors error, String message) {
     DescribeConfigsResult result = describe(4, describing(type, name, null));
 
     assertThat(Errors.forCode(result.errorCode())).isEqualTo(error);
@@ -281,7 +282,7 @@ class ConfigHandlersTest {
     "16, m,  0, metrics,          *,     INVALID_REQUEST,            not supported",
     "77, m,  0, metrics,          *,     INVALID_REQUEST,            Unknown resource type 77",
   })
-  void whatCannotBeChangedIsRefusedByNameAndAlone(
+  void rejectsInvalidChangesWithoutAffectingOthers(
       int type,
       String name,
       int operation,
@@ -308,7 +309,7 @@ class ConfigHandlersTest {
   }
 
   @Test
-  void aResourceOrKeyThatAppearsTwiceIsRefused() {
+  void rejectsDuplicateResourceOrKey() {
     List<AlterConfigsResourceResponse> responses =
         change(
             1,

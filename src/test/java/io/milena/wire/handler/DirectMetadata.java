@@ -25,8 +25,9 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.TimeoutException;
 
 /**
- * A metadata group of one without Raft, on the real rules: what is decided is applied at once.
- * Commands can be held back, to see what happens until they are decided.
+ * A single-node metadata quorum that uses the real metadata logic without Raft and applies each
+ * command immediately. A test can hold commands back to observe what happens while they are
+ * pending.
  */
 public final class DirectMetadata implements MetadataService {
 
@@ -46,7 +47,10 @@ public final class DirectMetadata implements MetadataService {
     this.nodeConfig = nodeConfig;
   }
 
-  /** Nodes 1 to count, serving on both listeners; node 1 in rack r1. */
+  /**
+   * Returns a service with nodes 1 to {@code count}, each with both listeners. Node 1 is in rack
+   * r1.
+   */
   public static DirectMetadata withNodes(int count) {
     DirectMetadata metadata = new DirectMetadata(Map.of());
     for (int id = 1; id <= count; id++) {
@@ -101,12 +105,12 @@ public final class DirectMetadata implements MetadataService {
         .orElseThrow();
   }
 
-  /** From now on commands wait for {@link #release()}. */
+  /** Holds back subsequent commands until {@link #release()} is called. */
   public void hold() {
     holding = true;
   }
 
-  /** Decides what was held back, and whatever comes later at once. */
+  /** Applies the held commands and stops holding back new ones. */
   public void release() {
     holding = false;
     while (!held.isEmpty()) {
@@ -114,7 +118,7 @@ public final class DirectMetadata implements MetadataService {
     }
   }
 
-  /** Everything that was submitted, in order. */
+  /** Returns all submitted commands in order. */
   public List<MetadataCommand<?>> commands() {
     return commands;
   }
@@ -135,7 +139,7 @@ public final class DirectMetadata implements MetadataService {
     return reply;
   }
 
-  /** A service whose leader never decides in time. */
+  /** Returns a service on which every command times out. */
   public MetadataService withoutLeader() {
     return new MetadataService() {
       @Override

@@ -14,8 +14,8 @@ import org.apache.kafka.common.protocol.types.TaggedFields;
 import org.apache.kafka.common.protocol.types.Type;
 
 /**
- * Requests of any API in any version, filled by the protocol's schema: each list has one entry,
- * each text is the same name, numbers are 0 and flags false, unless a field is given a value.
+ * Builds requests for any API and version from the protocol schema. Unless a field is given a
+ * value, each list has one entry, each string is the same name, numbers are 0 and flags are false.
  */
 public final class FilledRequest {
 
@@ -28,8 +28,10 @@ public final class FilledRequest {
   }
 
   /**
-   * @param name for every text
-   * @param values by the schema's name of a field, such as {@code timeout_ms}, wherever it stands
+   * Builds a request.
+   *
+   * @param name the value of every string field
+   * @param values overrides by schema field name, such as {@code timeout_ms}, at any nesting level
    */
   public static ApiMessage of(ApiKeys api, int version, String name, Map<String, Object> values) {
     Schema schema = api.messageType.requestSchemas()[version];

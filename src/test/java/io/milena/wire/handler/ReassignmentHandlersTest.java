@@ -22,7 +22,10 @@ import org.apache.kafka.common.message.ListPartitionReassignmentsResponseData.On
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 
-/** Elections and reassignments, over topic {@code t} with one partition on node 2 of three. */
+/**
+ * Tests elections and reassignments on three nodes, with topic {@code t} whose only partition is on
+ * node 2.
+ */
 class ReassignmentHandlersTest {
 
   private final DirectMetadata metadata = DirectMetadata.withNodes(3);
@@ -63,9 +66,9 @@ class ReassignmentHandlersTest {
     return response.topics().getFirst().partitions().getFirst();
   }
 
-  /** The Java client counts partitions before it looks at the error of all. */
+  /** The Java client counts the partitions before it checks the top-level error. */
   @Test
-  void aRequestThatIsRefusedAsAWholeIsAnsweredWithItsPartitions() {
+  void topLevelErrorResponseListsRequestedPartitions() {
     AlterPartitionReassignmentsResponseData refused =
         connection.ask(
             new AlterPartitionReassignmentsHandler(metadata.withoutLeader()),
@@ -109,7 +112,7 @@ class ReassignmentHandlersTest {
   }
 
   @Test
-  void refusalsNameThePartitionAndTheReason() {
+  void errorsNamePartitionAndReason() {
     AlterPartitionReassignmentsResponseData none = connection.ask(alter, 1, request(null));
     var partition = none.responses().getFirst().partitions().getFirst();
     assertThat(partition.errorCode()).isEqualTo(Errors.NO_REASSIGNMENT_IN_PROGRESS.code());
@@ -137,7 +140,7 @@ class ReassignmentHandlersTest {
   }
 
   @Test
-  void changeThatIsNotDecidedInTimeIsAnsweredAfterTheTimeout() {
+  void uncommittedChangeTimesOut() {
     metadata.hold();
     var answer =
         connection.<AlterPartitionReassignmentsResponseData>askLater(
@@ -151,7 +154,7 @@ class ReassignmentHandlersTest {
   }
 
   @Test
-  void electionsAnswerForEachPartitionInEveryVersion() {
+  void electionsReturnResultPerPartitionInEveryVersion() {
     for (int version = elect.minVersion(); version <= elect.maxVersion(); version++) {
       ElectLeadersResponseData notNeeded = connection.ask(elect, version, election(0, "t"));
       assertThat(notNeeded.errorCode()).isZero();
@@ -170,7 +173,7 @@ class ReassignmentHandlersTest {
   }
 
   @Test
-  void uncleanElectionServesWhatHasNoLeader() {
+  void uncleanElectionElectsLeaderForLeaderlessPartition() {
     connection.ask(alter, 1, request(List.of(2, 1)));
     metadata.fenceNode(2);
     ElectLeadersResponseData elected = connection.ask(elect, 2, election(1, "t"));

@@ -13,8 +13,8 @@ import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 
 /**
- * A connection without a network. Requests and responses pass through their codec in the version
- * asked for, so that a message which cannot be written fails the test. Time passes when told to.
+ * A connection without a network. Requests and responses pass through their codec in the requested
+ * version, so a message that cannot be serialized fails the test. The test controls the time.
  */
 public final class TestConnection {
 
@@ -58,30 +58,30 @@ public final class TestConnection {
     }
   }
 
-  /** Whoever asks from now on may do what this says. */
+  /** Sets the authorizer for subsequent requests. */
   public TestConnection with(Authorizer newest) {
     authorizer = newest;
     return this;
   }
 
-  /** Who asks from now on. */
+  /** Sets the principal for subsequent requests. */
   public TestConnection as(KafkaPrincipal newest) {
     principal = newest;
     return this;
   }
 
-  /** Lets time pass: timers that come due run. */
+  /** Advances the time and runs the timers that become due. */
   public void advance(long ms) {
     nowMs += ms;
     List.copyOf(timers).forEach(timer -> timer.runIfDue(nowMs));
   }
 
-  /** How often a handler has said that it needs a request's bytes no more. */
+  /** Returns how many times a handler has released a request's buffer. */
   public int releases() {
     return releases;
   }
 
-  /** A handler may close it from now on; before, that fails the test. */
+  /** Allows handlers to close the connection. Without this call, closing it fails the test. */
   public void mayBeClosed() {
     mayBeClosed = true;
   }
@@ -90,12 +90,12 @@ public final class TestConnection {
     return closed;
   }
 
-  /** Timers neither cancelled nor run. */
+  /** Returns the number of timers that have neither run nor been cancelled. */
   public long pendingTimers() {
     return timers.stream().filter(timer -> !timer.over).count();
   }
 
-  /** The response to a request that is answered at once. */
+  /** Sends a request that must complete immediately and returns the response. */
   public <R extends ApiMessage> R ask(ApiHandler handler, int version, ApiMessage request) {
     CompletionStage<R> stage = askLater(handler, version, request);
     if (!stage.toCompletableFuture().isDone()) {
@@ -104,7 +104,7 @@ public final class TestConnection {
     return stage.toCompletableFuture().join();
   }
 
-  /** The response to a request, whenever it comes. */
+  /** Sends a request and returns a stage that completes with the response. */
   @SuppressWarnings("unchecked")
   public <R extends ApiMessage> CompletionStage<R> askLater(
       ApiHandler handler, int version, ApiMessage request) {

@@ -126,7 +126,7 @@ class TopicHandlersTest {
   }
 
   @Test
-  void defaultsStandInForMinusOne() {
+  void minusOneSelectsDefaults() {
     CreatableTopicResult result = create(7, creating(topic("t", -1, -1))).topics().find("t");
 
     assertThat(result.numPartitions()).isEqualTo(1);
@@ -134,7 +134,7 @@ class TopicHandlersTest {
   }
 
   @Test
-  void validateOnlyAnswersAsIfAndCreatesNothing() {
+  void validateOnlyReturnsResultWithoutCreating() {
     CreatableTopicResult result =
         create(
                 7,
@@ -149,7 +149,7 @@ class TopicHandlersTest {
   }
 
   @Test
-  void assignmentsByHandAreKept() {
+  void preservesManualAssignments() {
     CreatableTopic asked = topic("t", -1, -1);
     withAssignment(withAssignment(asked, 1, 1, 2), 0, 2, 1);
     CreatableTopicResult result = create(7, creating(asked)).topics().find("t");
@@ -174,13 +174,13 @@ class TopicHandlersTest {
     "t,                  1, 3, INVALID_REPLICATION_FACTOR, only 2",
     "t,            1000000, 1, POLICY_VIOLATION,           partitions",
   })
-  void whatCannotBeCreatedIsRefusedByName(
+  void rejectsInvalidTopicsIndividually(
       String name, int partitions, int replicationFactor, Errors error, String message) {
     isRefused(topic(name, partitions, replicationFactor), error, message);
   }
 
   @Test
-  void badAssignmentsAndConfigsAreRefusedByName() {
+  void rejectsInvalidAssignmentsAndConfigsIndividually() {
     isRefused(
         withAssignment(topic("t", -1, 1), 0, 1), Errors.INVALID_REQUEST, "replication factor");
     isRefused(withAssignment(topic("t", 1, -1), 0, 1), Errors.INVALID_REQUEST, "numPartitions");
@@ -223,7 +223,7 @@ class TopicHandlersTest {
   }
 
   @Test
-  void aCreationNotDecidedInTimeTimesOut() {
+  void uncommittedCreationTimesOut() {
     metadata.hold();
     CompletableFuture<CreateTopicsResponseData> answer =
         connection
@@ -240,9 +240,9 @@ class TopicHandlersTest {
     assertThat(connection.pendingTimers()).isZero();
   }
 
-  /** As Kafka 4.4, and unlike its older versions, which went on in the background. */
+  /** Matches Kafka 4.4. Older Kafka versions continued the operation in the background. */
   @Test
-  void withoutAnyTimeNothingIsDone() {
+  void zeroTimeoutChangesNothing() {
     CreateTopicsResponseData response = create(7, creating(topic("t", 1, 1)).setTimeoutMs(0));
     assertThat(response.topics().find("t").errorCode()).isEqualTo(Errors.REQUEST_TIMED_OUT.code());
 
@@ -320,7 +320,7 @@ class TopicHandlersTest {
   }
 
   @Test
-  void referencesThatAreNotOneTopicAreRefused() {
+  void rejectsReferencesThatDoNotIdentifyOneTopic() {
     metadata.topic("t", 1, 1);
     metadata.topic("both", 1, 1);
     DeleteTopicsResponseData response =
@@ -403,7 +403,7 @@ class TopicHandlersTest {
   }
 
   @Test
-  void newPartitionsGoWhereTheyAreAssigned() {
+  void newPartitionsFollowManualAssignment() {
     metadata.topic("t", 1, 1);
     CreatePartitionsResponseData response =
         connection.ask(morePartitions, 3, adding(byHand(more("t", 3), 2, 1)));
@@ -418,7 +418,7 @@ class TopicHandlersTest {
   }
 
   @Test
-  void whatIsNoIncreaseOrCannotBePlacedIsRefusedByName() {
+  void rejectsNonIncreasingCountsAndInvalidAssignmentsIndividually() {
     metadata.topic("two", 2, 1);
     metadata.topic("twice", 1, 1);
     record Case(CreatePartitionsTopic asked, Errors error, String message) {}

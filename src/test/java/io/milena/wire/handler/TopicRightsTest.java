@@ -35,7 +35,7 @@ import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.junit.jupiter.api.Test;
 
-/** What clients with few rights are told of topics, and what they are not. */
+/** Tests which topic information is disclosed to clients with limited permissions. */
 class TopicRightsTest {
 
   private final DirectMetadata metadata = DirectMetadata.withNodes(1);
@@ -45,7 +45,10 @@ class TopicRightsTest {
   private final Uuid open = metadata.topic("open", 1, 1);
   private final Uuid secret = metadata.topic("secret", 1, 1);
 
-  /** Who may do just this, each written as the operation and the name of a topic or the cluster. */
+  /**
+   * Returns a connection with only the given permissions, each written as an operation followed by
+   * the name of a topic or the cluster.
+   */
   private static TestConnection allowed(String... rights) {
     return TestConnection.onInsideListener()
         .with(
@@ -89,7 +92,7 @@ class TopicRightsTest {
   }
 
   @Test
-  void aNamedTopicIsRefusedAlikeWhetherItIsThereOrNot() {
+  void deniesNamedTopicWhetherOrNotItExists() {
     MetadataResponseData answer =
         allowed("DESCRIBE open")
             .ask(metadataHandler, 13, asking(named("open"), named("secret"), named("nothing")));
@@ -101,7 +104,7 @@ class TopicRightsTest {
   }
 
   @Test
-  void anIdDoesNotTellTheName() {
+  void lookupByIdDoesNotRevealName() {
     MetadataResponseData answer =
         allowed()
             .ask(
@@ -113,7 +116,7 @@ class TopicRightsTest {
   }
 
   @Test
-  void topicsAreMadeOnlyForThoseWhoMayCreateThem() {
+  void autoCreationRequiresCreatePermission() {
     MetadataRequestData request = asking(named("wanted"));
     MetadataResponseData refused = allowed("DESCRIBE wanted").ask(metadataHandler, 13, request);
     assertThat(refused.topics().find("wanted").errorCode())
@@ -150,7 +153,7 @@ class TopicRightsTest {
   }
 
   @Test
-  void refusedDeletionsTellWhatMayBeDescribed() {
+  void deniedDeletionsRevealOnlyDescribableTopics() {
     DeleteTopicsRequestData request =
         new DeleteTopicsRequestData()
             .setTimeoutMs(1_000)
@@ -178,7 +181,7 @@ class TopicRightsTest {
   }
 
   @Test
-  void aNewTopicsConfigurationIsForThoseWhoMayDescribeIt() {
+  void newTopicConfigRequiresDescribeConfigsPermission() {
     CreatableTopicCollection topics = new CreatableTopicCollection();
     topics.add(
         new CreatableTopic().setName("new").setNumPartitions(1).setReplicationFactor((short) 1));

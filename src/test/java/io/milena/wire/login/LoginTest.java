@@ -51,7 +51,7 @@ class LoginTest {
   }
 
   @Test
-  void afterTheHandshakeOnlyTokensAreTaken() {
+  void acceptsOnlySaslAuthenticateAfterHandshake() {
     login.handshake("PLAIN", (short) 1);
     for (ApiKeys api : ApiKeys.values()) {
       assertThat(serves(api, 0)).as(api.name).isEqualTo(api == ApiKeys.SASL_AUTHENTICATE);
@@ -61,7 +61,7 @@ class LoginTest {
   }
 
   @Test
-  void whoHasLoggedInIsServed() {
+  void servesAuthenticatedClient() {
     SaslAuthenticateResponseData answer = logIn("PLAIN", accepted(ANA, null));
     assertThat(answer)
         .isEqualTo(new SaslAuthenticateResponseData().setAuthBytes(TOKEN).setSessionLifetimeMs(0));
@@ -70,7 +70,7 @@ class LoginTest {
   }
 
   @Test
-  void aMechanismThatIsNotEnabledIsRefusedWithThoseThatAre() {
+  void rejectsDisabledMechanismAndListsEnabledOnes() {
     assertThat(login.handshake("GSSAPI", (short) 1))
         .isEqualTo(
             new SaslHandshakeResponseData()
@@ -82,7 +82,7 @@ class LoginTest {
   }
 
   @Test
-  void aRefusalTellsTheClientOnlyWhatItMayKnow() {
+  void authenticationErrorHidesInternalDetails() {
     SaslAuthenticateResponseData answer =
         logIn("SCRAM-SHA-256", new Outcome.Refused(null, "there is no such user"));
     assertThat(answer.errorCode()).isEqualTo(Errors.SASL_AUTHENTICATION_FAILED.code());
@@ -96,7 +96,7 @@ class LoginTest {
 
   /** KIP-368. */
   @Test
-  void aSessionEndsUnlessTheClientLogsInAgain() {
+  void sessionExpiresUnlessClientReauthenticates() {
     assertThat(logIn("SCRAM-SHA-256", accepted(ANA, null)).sessionLifetimeMs())
         .isEqualTo(SESSION_MS);
     long endNanos = TimeUnit.MILLISECONDS.toNanos(SESSION_MS);
@@ -111,13 +111,13 @@ class LoginTest {
   }
 
   @Test
-  void aSessionIsNoLongerThanItsCredentialIsGood() {
+  void sessionDoesNotOutliveCredential() {
     assertThat(logIn("SCRAM-SHA-256", accepted(ANA, 1_000L)).sessionLifetimeMs()).isEqualTo(1_000);
     assertThat(serves(ApiKeys.FETCH, TimeUnit.MILLISECONDS.toNanos(1_001))).isFalse();
   }
 
   @Test
-  void whoLogsInAgainStaysTheSame() {
+  void reauthenticationCannotChangePrincipal() {
     logIn("PLAIN", accepted(ANA, null));
     SaslAuthenticateResponseData answer =
         logIn("PLAIN", accepted(new KafkaPrincipal("User", "bob"), null));
@@ -127,14 +127,14 @@ class LoginTest {
   }
 
   @Test
-  void whoLogsInAgainDoesItTheSameWay() {
+  void reauthenticationCannotChangeMechanism() {
     logIn("PLAIN", accepted(ANA, null));
     assertThat(login.handshake("SCRAM-SHA-256", (short) 1).mechanisms()).containsExactly("PLAIN");
     assertThat(login.phase()).isEqualTo(Login.Phase.FAILED);
   }
 
   @Test
-  void aNodeOfTheClusterNeedNotLogIn() {
+  void clusterNodeNeedsNoSaslAuthentication() {
     assertThat(login.refusal(PrivateApi.NODE_PROOF, 0)).isNull();
     assertThat(login.refusal(PrivateApi.KEY_MIN, 0)).contains("an inter-node request");
     login.proved();
@@ -142,9 +142,9 @@ class LoginTest {
     assertThat(login.principal()).isNull();
   }
 
-  /** Whatever comes in whatever order: nothing else is served before a mechanism is satisfied. */
+  /** For any sequence of requests, no other API is served until authentication succeeds. */
   @Test
-  void nothingIsServedBeforeALogin() {
+  void servesNothingBeforeAuthentication() {
     long seed = Seeds.single();
     Random random = new Random(seed);
     for (int round = 0; round < 20_000; round++) {

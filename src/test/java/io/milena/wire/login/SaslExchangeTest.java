@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Kafka's SASL clients against our side, without a network. */
+/** Tests Kafka's SASL clients against Milena's server side, without a network. */
 class SaslExchangeTest {
 
   private static final KafkaPrincipal ANA = new KafkaPrincipal("User", "ana");
@@ -89,7 +89,7 @@ class SaslExchangeTest {
 
   @ParameterizedTest
   @EnumSource
-  void scramWantsTheUsersPassword(ScramMechanism mechanism) throws Exception {
+  void scramRequiresCorrectPassword(ScramMechanism mechanism) throws Exception {
     setPassword(mechanism, "ana", "secret");
     assertThat(scram(mechanism, "ana", "secret", Map.of()))
         .isInstanceOfSatisfying(
@@ -109,7 +109,7 @@ class SaslExchangeTest {
   /** KIP-48. */
   @ParameterizedTest
   @EnumSource
-  void theBearerOfADelegationTokenIsItsOwner(ScramMechanism mechanism) throws Exception {
+  void delegationTokenAuthenticatesAsItsOwner(ScramMechanism mechanism) throws Exception {
     Map<String, String> byToken = Map.of("tokenauth", "true");
     assertThat(scram(mechanism, TOKEN_ID, "hmac", byToken))
         .isInstanceOfSatisfying(
@@ -126,11 +126,11 @@ class SaslExchangeTest {
   }
 
   @Test
-  void plainTakesTheUsersOfScramToo() throws Exception {
+  void plainAcceptsScramUsers() throws Exception {
     PlainUsers users = new PlainUsers(Map.of("bob", "configured"), scramUsers());
     setPassword(ScramMechanism.SCRAM_SHA_512, "ana", "secret");
     setPassword(ScramMechanism.SCRAM_SHA_256, "bob", "of scram");
-    for (int i = 0; i < 2; i++) { // the second time from memory
+    for (int i = 0; i < 2; i++) { // the second attempt uses the cache
       assertThat(plain(users, "ana", "secret")).isTrue();
       assertThat(plain(users, "ana", "a guess")).isFalse();
     }
@@ -162,9 +162,9 @@ class SaslExchangeTest {
     return outcome instanceof Outcome.Accepted;
   }
 
-  /** Tokens that no client sends are refused, whatever their parsers make of them. */
+  /** Malformed tokens must be rejected, however their parsers handle them. */
   @Test
-  void oddTokensAreRefused() {
+  void rejectsMalformedTokens() {
     long seed = Seeds.single();
     Random random = new Random(seed);
     String[] parts = {

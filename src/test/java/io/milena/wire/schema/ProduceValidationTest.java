@@ -46,7 +46,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Topics that validate their records, on a node without an HTTP port. */
+/** Tests schema validation of produced records on a node without an HTTP port. */
 @Timeout(120)
 class ProduceValidationTest {
 
@@ -90,7 +90,7 @@ class ProduceValidationTest {
         .get();
   }
 
-  /** Of which the payloads 0 and 2 are valid. */
+  /** Returns an enum schema with two symbols, for which the payloads 0 and 2 are valid. */
   private static SchemaContent schema(String name) {
     return new SchemaContent(
         "AVRO",
@@ -157,7 +157,7 @@ class ProduceValidationTest {
   }
 
   @Test
-  void eachRecordAtFaultIsNamedWithItsReason() throws Exception {
+  void reportsEachInvalidRecordWithItsReason() throws Exception {
     create("orders", Map.of(IDS, "true"));
     int own = register("orders-value", "Order");
     int other = register("other-value", "Other");
@@ -191,7 +191,7 @@ class ProduceValidationTest {
   }
 
   @Test
-  void keysMayGoByTheirRecordsNameAndHaveTheirSchemaInAHeader() throws Exception {
+  void keysSupportRecordNameStrategyAndSchemaInHeader() throws Exception {
     create(
         "events",
         Map.of(
@@ -225,7 +225,7 @@ class ProduceValidationTest {
   }
 
   @Test
-  void aBatchThatIsInTheLogIsNotRefusedWhenItComesAgain() throws Exception {
+  void doesNotRejectRetryOfAppendedBatch() throws Exception {
     create("again", Map.of());
     MemoryRecords batch =
         MemoryRecords.withIdempotentRecords(Compression.NONE, 77, (short) 0, 0, value(999, 0));
@@ -271,8 +271,7 @@ class ProduceValidationTest {
   }
 
   @Test
-  void aSchemaOfAnAbortedTransactionDoesNotCountAndATransactionGoesOnAfterARefusal()
-      throws Exception {
+  void ignoresSchemaOfAbortedTransactionAndContinuesTransactionAfterRejection() throws Exception {
     create("paid", Map.of(IDS, "true"));
     register("any", "Any");
     try (KafkaProducer<byte[], byte[]> producer =

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 class BufferPoolTest {
 
   @Test
-  void buffersAreGrantedWhileTheBudgetHasRoomAndThenWaitedFor() {
+  void grantsBuffersWithinBudgetAndThenWaits() {
     BufferPool pool = new BufferPool(3_000);
     AtomicInteger woken = new AtomicInteger();
     PooledBuffer small = pool.tryAcquire(1_000);
@@ -29,7 +29,7 @@ class BufferPoolTest {
   }
 
   @Test
-  void aBufferComesBackWithItsLastHolderAndIsUsedAgain() {
+  void reusesBufferAfterLastRelease() {
     BufferPool pool = new BufferPool(1_000_000);
     PooledBuffer buffer = pool.acquire(5_000);
     buffer.retain();
@@ -46,7 +46,7 @@ class BufferPoolTest {
   }
 
   @Test
-  void aLoopsOwnBufferCountsOnceItIsLeftToRequests() {
+  void loopBufferCountsTowardBudgetOnceHandedToRequests() {
     BufferPool pool = new BufferPool(1_000_000);
     PooledBuffer own = pool.acquireUncharged(2_048);
     own.retain();

@@ -14,7 +14,7 @@ import java.util.function.IntSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Frames come out whole, however the network cuts them. */
+/** Tests that frames are reassembled however the network fragments them. */
 class FrameReaderTest {
   private static final int SHARED_BYTES = 4096;
   private static final int FRAME_BYTES_MAX = 100_000;
@@ -42,7 +42,7 @@ class FrameReaderTest {
   }
 
   @Test
-  void everyCutOfAFewFrames() throws Exception {
+  void readsFramesSplitAtEveryPosition() throws Exception {
     List<byte[]> sent = List.of(Produces.records(1, 1), Produces.records(9, 2), new byte[300]);
     byte[] stream = stream(sent);
     for (int first = 1; first < stream.length; first++) {
@@ -77,9 +77,12 @@ class FrameReaderTest {
     }
   }
 
-  /** As behind a request that must be answered first: what has come stays until it is wanted. */
+  /**
+   * Received frames stay buffered until they are requested, as when an earlier request is still
+   * pending.
+   */
   @Test
-  void framesThatHaveToWait() throws Exception {
+  void buffersFramesUntilRequested() throws Exception {
     for (long seed = 0; seed < 200; seed++) {
       Random random = new Random(seed);
       List<byte[]> sent = new ArrayList<>();
@@ -103,7 +106,7 @@ class FrameReaderTest {
   }
 
   @Test
-  void whatHasNoRoomWaitsForIt() throws Exception {
+  void frameWaitsForAvailableMemory() throws Exception {
     PooledBuffer all = pool.acquire(POOL_BYTES);
     FrameReader requests = FrameReader.ofRequests(pool, FRAME_BYTES_MAX);
     byte[] sent = Produces.records(2 * SHARED_BYTES, 1);
@@ -125,7 +128,7 @@ class FrameReaderTest {
   }
 
   @Test
-  void sizesThatAreNotTaken() throws Exception {
+  void rejectsInvalidFrameSizes() throws Exception {
     for (int size : new int[] {-1, Integer.MIN_VALUE, FRAME_BYTES_MAX + 1, Integer.MAX_VALUE}) {
       byte[] stream = ByteBuffer.allocate(8).putInt(size).putInt(1).array();
       frames.read(new Pieces(stream, () -> 8), shared, SHARED_BYTES, true);
@@ -137,7 +140,7 @@ class FrameReaderTest {
   }
 
   @Test
-  void theEndOfTheStream() throws Exception {
+  void detectsEndOfStream() throws Exception {
     Pieces ended = new Pieces(new byte[] {0, 0}, () -> 2);
     assertThat(frames.read(ended, shared, SHARED_BYTES, true)).isEqualTo(2);
     assertThat(frames.hasNext()).isFalse();
@@ -160,7 +163,7 @@ class FrameReaderTest {
     return all.array();
   }
 
-  /** A socket that gives bytes in pieces. */
+  /** A transport that delivers bytes in fragments. */
   private static final class Pieces implements Transport {
     private final ByteBuffer left;
     private final IntSupplier pieceBytes;

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Settings of certificates, and what is said of wrong ones. */
+/** Tests certificate settings and the errors for invalid ones. */
 class TlsContextTest {
 
   @TempDir Path directory;
@@ -28,7 +28,7 @@ class TlsContextTest {
   }
 
   @Test
-  void settingsOfAListenerWinAndPemMayStandInThem() throws Exception {
+  void listenerSettingsTakePrecedenceAndAcceptInlinePem() throws Exception {
     Map<String, String> settings = new HashMap<>();
     settings.put("ssl.keystore.location", "/is/not/there");
     authority
@@ -42,7 +42,7 @@ class TlsContextTest {
   }
 
   @Test
-  void whatIsWrongIsNamedWithoutSecrets() throws Exception {
+  void errorsNameTheProblemWithoutSecrets() throws Exception {
     Map<String, String> good = authority.of("node");
     assertThat(refusal(good, "ssl.keystore.password", "wrong-secret"))
         .contains("ssl.keystore", "password was incorrect")
@@ -77,7 +77,7 @@ class TlsContextTest {
           ssl.client.auth                | required                                                       | false
           ssl.cipher.suites              | TLS_AES_256_GCM_SHA384,TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256 | false
           """)
-  void boringSslEncryptsOnlyWhereItKeepsToTheSettings(String name, String value, boolean isNative)
+  void usesBoringSslOnlyIfItSupportsTheSettings(String name, String value, boolean isNative)
       throws Exception {
     Map<String, String> settings = new HashMap<>(authority.of("node"));
     settings.put("ssl.provider", BoringSsl.PROVIDER_NAME);
@@ -101,7 +101,7 @@ class TlsContextTest {
   }
 
   @Test
-  void aFileThatIsDamagedWhileItIsReplacedChangesNothing() throws Exception {
+  void ignoresCorruptFileDuringReload() throws Exception {
     Map<String, String> settings = authority.of("node");
     TlsContext context = TlsContext.ofListener("OUT", settings, false);
     Path file = Path.of(settings.get("ssl.keystore.location"));

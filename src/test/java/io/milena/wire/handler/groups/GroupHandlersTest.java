@@ -61,8 +61,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /**
- * The handlers over a real coordinator, in every version: each request and each answer goes through
- * its codec, as it would on a connection.
+ * Tests every version of the handlers against a real coordinator. Each request and response passes
+ * through its codec, as it would on a connection.
  */
 class GroupHandlersTest {
 
@@ -157,7 +157,7 @@ class GroupHandlersTest {
   }
 
   @Test
-  void aMemberLivesThroughItsWholeLifeInEveryVersion() {
+  void memberLifecycleWorksInEveryVersion() {
     for (int version = 0; version <= 9; version++) {
       String group = "life-" + version;
       JoinGroupResponseData joined = join(group, "", version);
@@ -288,7 +288,7 @@ class GroupHandlersTest {
   }
 
   @Test
-  void topicsThatAreNotThereAreNotCommitted() {
+  void rejectsCommitForUnknownTopics() {
     Uuid unknown = Uuid.randomUuid();
     OffsetCommitResponseData byId = commit("g", 10, unknown);
     assertThat(byId.topics().getFirst().topicId()).isEqualTo(unknown);
@@ -309,7 +309,7 @@ class GroupHandlersTest {
   }
 
   @Test
-  void partitionsThatAreNotThereAreNeitherCommittedNorDeleted() {
+  void rejectsCommitAndDeleteForUnknownPartitions() {
     int beyond = topic.partitions().size();
     for (int version : new int[] {9, 10}) {
       OffsetCommitRequestTopic requested =
@@ -416,7 +416,7 @@ class GroupHandlersTest {
   }
 
   @Test
-  void aTopicIdThatIsNotThereIsNotFetched() {
+  void rejectsOffsetFetchForUnknownTopicId() {
     OffsetFetchRequestTopics unknown =
         new OffsetFetchRequestTopics()
             .setTopicId(Uuid.randomUuid())
@@ -496,13 +496,13 @@ class GroupHandlersTest {
   }
 
   @Test
-  void anEmptyGroupIdIsNoGroup() {
+  void emptyGroupIdIsInvalid() {
     assertThat(Errors.forCode(join("", "", 9).errorCode())).isEqualTo(Errors.INVALID_GROUP_ID);
   }
 
-  /** Only the Java client holds instance ids to the rules of topic names. */
+  /** Only the Java client validates instance ids with the rules for topic names. */
   @Test
-  void aStaticMemberMayCallItselfAnything() {
+  void acceptsAnyStaticMemberInstanceId() {
     JoinGroupRequestData request =
         new JoinGroupRequestData()
             .setGroupId("static")

@@ -38,7 +38,7 @@ class DescribeClusterHandlerTest {
   }
 
   @Test
-  void fencedNodesAreShownOnlyWhenAskedFor() {
+  void includesFencedNodesOnlyOnRequest() {
     metadata.fenceNode(2);
 
     DescribeClusterResponseData without =
@@ -51,7 +51,7 @@ class DescribeClusterHandlerTest {
   }
 
   @Test
-  void endpointTypesOtherThanBrokersAreRefused() {
+  void rejectsEndpointTypesOtherThanBrokers() {
     DescribeClusterResponseData controllers =
         connection.ask(handler, 1, new DescribeClusterRequestData().setEndpointType((byte) 2));
     assertThat(controllers.errorCode()).isEqualTo(Errors.MISMATCHED_ENDPOINT_TYPE.code());

@@ -77,7 +77,10 @@ class DescribeLogDirsHandlerTest {
     replica("lost", 0, 400, 0, 0);
   }
 
-  /** A replica of which only what the handler reads is there; all else fails the test. */
+  /**
+   * Adds a replica stub that supports only the calls that the handler needs; any other call fails
+   * the test.
+   */
   private void replica(
       String topic, int partition, long sizeBytes, long logEndOffset, long highWatermark) {
     LogView log = only(LogView.class, Map.of("sizeBytes", sizeBytes, "logEndOffset", logEndOffset));
@@ -113,7 +116,7 @@ class DescribeLogDirsHandlerTest {
     return request;
   }
 
-  /** Such as {@code a-0 100 lag 0}. */
+  /** Formats each replica, for example as {@code a-0 100 lag 0}. */
   private static List<String> text(DescribeLogDirsResult result) {
     List<String> lines = new ArrayList<>();
     for (DescribeLogDirsTopic topic : result.topics()) {
@@ -155,7 +158,7 @@ class DescribeLogDirsHandlerTest {
   }
 
   @Test
-  void onlyReplicasAskedForAndHereAreDescribed() {
+  void describesOnlyRequestedLocalReplicas() {
     DescribeLogDirsResponseData some = connection.ask(handler, 5, asking("a", 1, 77));
     assertThat(text(some.results().getFirst())).containsExactly("a-1 200 lag 4");
 

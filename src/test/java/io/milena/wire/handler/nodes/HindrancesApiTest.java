@@ -78,7 +78,7 @@ class HindrancesApiTest {
   }
 
   @Test
-  void onlyAHighWatermarkThatStandsStillIsAHindrance() throws Exception {
+  void reportsOnlyStalledHighWatermark() throws Exception {
     CompletableFuture<? extends PrivateAnswer> answer = ask();
     assertThat(answer).isNotDone();
     highWatermarks[1] = 6;
@@ -87,7 +87,7 @@ class HindrancesApiTest {
   }
 
   @Test
-  void aFullDiskIsToldAtOnceWhereNothingIsBehind() throws Exception {
+  void reportsFullDiskImmediatelyEvenWithoutLag() throws Exception {
     highWatermarks[1] = 9;
     highWatermarks[2] = 9;
     isFull = true;

@@ -118,7 +118,7 @@ class ClosestReplicaTest {
   }
 
   @Test
-  void leaderKeepsConsumersThatNobodyIsCloserTo() {
+  void leaderServesConsumersWithoutCloserReplica() {
     assertThat(fetch(null, 12, "r1", LOG_END)).as("no selector").isNotDone();
     assertThat(fetch(ClosestReplica.RACK_AWARE, 12, "", LOG_END)).as("no rack").isNotDone();
     assertThat(fetch(ClosestReplica.RACK_AWARE, 12, "r9", LOG_END)).as("no replica").isNotDone();
@@ -142,7 +142,7 @@ class ClosestReplicaTest {
   }
 
   @Test
-  void followerServesConsumersThatKnowOfIt() {
+  void followerServesConsumersThatSupportFollowerFetch() {
     role = ReplicaRole.FOLLOWER;
     assertThat(fetch(null, 11, "", LOG_END)).as("waits for records").isNotDone();
     assertThat(only(fetch(null, 11, "", LOG_END + 1)).errorCode())

@@ -27,7 +27,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.FetchResponse;
 import org.junit.jupiter.api.Test;
 
-/** A Fetch request that waits. */
+/** Tests Fetch requests that wait for records. */
 class FetchReadTest {
 
   private final List<Runnable> listeners = new ArrayList<>();
@@ -37,7 +37,7 @@ class FetchReadTest {
   private int listenersMax = Integer.MAX_VALUE;
 
   @Test
-  void aFailureOnTheWakeUpPathIsAnswered() {
+  void respondsWithErrorOnFailureDuringWakeUp() {
     TestConnection connection = TestConnection.onInsideListener();
     CompletableFuture<FetchResponseData> answer = fetchThatWaits(connection);
     viewIsBroken = true;
@@ -48,7 +48,7 @@ class FetchReadTest {
   }
 
   @Test
-  void aFailureWhenTheTimeIsUpIsAnswered() {
+  void respondsWithErrorOnFailureAtTimeout() {
     TestConnection connection = TestConnection.onInsideListener();
     CompletableFuture<FetchResponseData> answer = fetchThatWaits(connection);
     viewIsBroken = true;
@@ -58,7 +58,7 @@ class FetchReadTest {
   }
 
   @Test
-  void aFailureWhileItBeginsToWaitLeavesNoListener() {
+  void failureWhileStartingToWaitLeaksNoListener() {
     TestConnection connection = TestConnection.onInsideListener();
     listenersMax = 1;
     assertThatThrownBy(
@@ -69,7 +69,7 @@ class FetchReadTest {
   }
 
   @Test
-  void aLeaderThatDoesNotKnowHowFarItsPredecessorHadCommittedTellsNoHighWatermark() {
+  void newLeaderOmitsHighWatermarkUntilItIsKnown() {
     long epochStart = 501;
     view = new ReplicaView(ReplicaRole.LEADER, 2, 1, logOfEpochOne(epochStart), 300, 300, 0);
     assertThat(toldHighWatermark()).isEqualTo(FetchResponse.INVALID_HIGH_WATERMARK);
@@ -79,9 +79,9 @@ class FetchReadTest {
     assertThat(toldHighWatermark()).isEqualTo(epochStart);
   }
 
-  /** They do not know the error, and a consumer gives up on one that it does not know. */
+  /** Old clients do not know the storage error, and a consumer treats an unknown error as fatal. */
   @Test
-  void clientsFromBeforeLogDirectoriesFailedAreSentToTheNextLeader() {
+  void redirectsClientsWithoutStorageErrorSupportToNextLeader() {
     view = new ReplicaView(ReplicaRole.OFFLINE, 0, 1, view.log(), 0, 0, 0);
     assertThat(toldError(5)).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
     assertThat(toldError(6)).isEqualTo(Errors.KAFKA_STORAGE_ERROR);
@@ -93,14 +93,17 @@ class FetchReadTest {
     return Errors.forCode(answer.join().responses().getFirst().partitions().getFirst().errorCode());
   }
 
-  /** Told with the refusal of an offset, which needs no records to read. */
+  /**
+   * Returns the high watermark in the response to an invalid offset, which needs no records to be
+   * read.
+   */
   private long toldHighWatermark() {
     CompletableFuture<FetchResponseData> answer =
         fetch(TestConnection.onInsideListener(), new FetchPartition().setFetchOffset(1_000));
     return answer.join().responses().getFirst().partitions().getFirst().highWatermark();
   }
 
-  /** Nothing was appended yet in the epoch of the leader. */
+  /** Returns a log to which nothing has been appended in the current leader epoch. */
   private static LogView logOfEpochOne(long endOffset) {
     return proxy(
         LogView.class,
@@ -159,8 +162,8 @@ class FetchReadTest {
   }
 
   /**
-   * Leads an empty log unless a test says otherwise; its view cannot be read once {@link
-   * #viewIsBroken}.
+   * Returns the leader of a log that is empty by default. Reading its view fails once {@link
+   * #viewIsBroken} is set.
    */
   private Replica emptyReplica() {
     return proxy(

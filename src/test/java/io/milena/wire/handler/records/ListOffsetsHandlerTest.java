@@ -28,14 +28,14 @@ import org.apache.kafka.common.message.ListOffsetsResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 
-/** What one partition costs the others of a ListOffsets request. */
+/** Tests how one partition affects the others in a ListOffsets request. */
 class ListOffsetsHandlerTest {
 
   private static final int DAMAGED = 1;
 
-  /** A flipped bit in a compressed batch is found as it is unpacked, to look for a timestamp. */
+  /** A flipped bit in a compressed batch is detected when a timestamp lookup decompresses it. */
   @Test
-  void aDamagedBatchFailsItsPartitionOnly() {
+  void corruptBatchFailsOnlyItsPartition() {
     ReplicaDirectory directory =
         new ReplicaDirectory() {
           @Override
@@ -67,9 +67,9 @@ class ListOffsetsHandlerTest {
         .isEqualTo(Errors.KAFKA_STORAGE_ERROR);
   }
 
-  /** The metadata has said that this node leads the partition; its replica is told a bit later. */
+  /** The metadata names this node as the leader slightly before the replica is notified. */
   @Test
-  void aRequestThatComesBeforeTheReplicaLeadsWaitsForIt() {
+  void requestWaitsUntilReplicaBecomesLeader() {
     DirectMetadata metadata = DirectMetadata.withNodes(1);
     metadata.topic("topic", 1, 1);
     AtomicReference<ReplicaRole> role = new AtomicReference<>(ReplicaRole.IDLE);

@@ -30,7 +30,7 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.Test;
 
-/** When a Produce request gives its bytes back, and what comes of it on a node that is cut off. */
+/** Tests when a Produce request releases its buffer, and how an isolated node handles it. */
 class ProduceHandlerTest {
 
   private record Pending(Runnable onWritten, CompletableFuture<AppendOutcome> outcome) {}
@@ -40,7 +40,7 @@ class ProduceHandlerTest {
   private boolean cutOff;
 
   @Test
-  void bytesAreGivenBackOnceAllPartitionsAreWrittenThoughNoneIsAcknowledged() {
+  void releasesBufferOnceAllPartitionsAreWrittenBeforeAcknowledgement() {
     CompletableFuture<ProduceResponseData> answer = produce(2);
     appends.get(0).onWritten().run();
     assertThat(connection.releases()).as("the other partition's bytes are in use").isZero();
@@ -56,7 +56,7 @@ class ProduceHandlerTest {
   }
 
   @Test
-  void aPartitionThatIsDecidedAtOnceNeedsItsBytesNoMore() {
+  void partitionThatCompletesImmediatelyDoesNotRetainBuffer() {
     CompletableFuture<ProduceResponseData> answer = produce(2);
     appends.get(0).outcome().complete(new AppendOutcome.Duplicate(1, 1, -1));
     assertThat(connection.releases()).isZero();
@@ -67,9 +67,9 @@ class ProduceHandlerTest {
     assertThat(connection.releases()).isOne();
   }
 
-  /** An answer would have the client ask this very node who leads. */
+  /** An error response would make the client refresh its metadata from this same node. */
   @Test
-  void aNodeThatIsCutOffClosesTheConnectionInsteadOfRefusing() {
+  void isolatedNodeClosesConnectionInsteadOfRejecting() {
     produce(1);
     cutOff = true;
     connection.mayBeClosed();
@@ -81,7 +81,7 @@ class ProduceHandlerTest {
   }
 
   @Test
-  void aNodeThatIsCutOffAppendsNothing() {
+  void isolatedNodeAppendsNothing() {
     cutOff = true;
     connection.mayBeClosed();
     assertThat(send(1)).isCompleted();
@@ -130,7 +130,7 @@ class ProduceHandlerTest {
         .toCompletableFuture();
   }
 
-  /** Leads an empty log, and decides an append when the test does. */
+  /** Returns the leader of an empty log, whose appends the test completes. */
   private Replica replica() {
     LogView log = proxy(LogView.class, (_, _, _) -> 0L);
     ServedLoad served = new ServedLoad();

@@ -13,14 +13,14 @@ class ProducerLinesTest {
   private final ProducerLines<Integer> lines = new ProducerLines<>(Integer::compare);
 
   @Test
-  void withoutALineNobodyWaits() {
+  void nothingWaitsWithoutQueue() {
     assertThat(lines.joins(PLACE, 0)).isFalse();
     assertThat(lines.isEmpty()).isTrue();
   }
 
-  /** 1 was on its way to the log when the line began, and 2 found the line already. */
+  /** Batch 1 was already in flight when the queue was created; batch 2 arrived afterwards. */
   @Test
-  void othersFollowTheFirstOneByOneInTheirOrder() {
+  void queuedBatchesFollowTheFirstOneAtATimeInOrder() {
     assertThat(lines.isFirst(PLACE, 0)).isTrue();
     assertThat(lines.joins(PLACE, 2)).isTrue();
     assertThat(lines.isFirst(PLACE, 1)).isFalse();

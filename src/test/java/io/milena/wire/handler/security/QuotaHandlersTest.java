@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 class QuotaHandlersTest {
 
   @Test
-  void theAuditLogNamesWhomAQuotaIsForAndWhatItIsNow() {
+  void auditLogRecordsQuotaEntityAndNewValue() {
     assertThat(
             QuotaHandlers.inWords(
                 new QuotaChanges(

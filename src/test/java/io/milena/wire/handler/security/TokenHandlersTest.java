@@ -103,7 +103,7 @@ class TokenHandlersTest {
   }
 
   @Test
-  void aTokenIsRenewedByThoseItNamesUntilItsEnd() {
+  void renewersCanRenewTokenUntilMaxLifetime() {
     CreateDelegationTokenResponseData token = create(ANA, "User");
     assertThat(token.errorCode()).isZero();
     assertThat(token.expiryTimestampMs()).isEqualTo(4_000);
@@ -128,7 +128,7 @@ class TokenHandlersTest {
   }
 
   @Test
-  void aTokenIsGoodForLessLongOrNotAtAll() {
+  void tokenCanBeShortenedOrExpired() {
     byte[] hmac = create(ANA, "User").hmac();
     assertThat(expire(ANA, hmac, 100).expiryTimestampMs()).isEqualTo(1_100);
     assertThat(expire(ANA, hmac, -1).errorCode()).isZero();
@@ -138,7 +138,7 @@ class TokenHandlersTest {
   }
 
   @Test
-  void whoMayNotHaveOneIsToldWhy() {
+  void deniedTokenRequestReportsReason() {
     KafkaPrincipal byToken = new KafkaPrincipal("User", "ana", true);
     for (KafkaPrincipal who : List.of(KafkaPrincipal.ANONYMOUS, byToken)) {
       assertThat(create(who, "User").errorCode())

@@ -19,7 +19,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Topics {@code auto} with one partition and {@code five} with five; answers as Kafka 4.4's. */
+/**
+ * Uses the topics {@code auto} (one partition) and {@code five} (five). The expected responses
+ * match Kafka 4.4.
+ */
 class DescribeTopicPartitionsHandlerTest {
 
   private final DirectMetadata metadata = DirectMetadata.withNodes(1);
@@ -50,7 +53,9 @@ class DescribeTopicPartitionsHandlerTest {
     return request;
   }
 
-  /** Such as {@code auto:0 five:0,1 zz!3}, then the next cursor. */
+  /**
+   * Formats a response, for example as {@code auto:0 five:0,1 zz!3}, followed by the next cursor.
+   */
   private static String text(DescribeTopicPartitionsResponseData response) {
     StringBuilder text = new StringBuilder();
     response
@@ -94,7 +99,7 @@ class DescribeTopicPartitionsHandlerTest {
     "auto auto nix, 9, none, auto:0 nix!3 end",
     "bad/name, 9, none, bad/name!17 end",
   })
-  void pagesGoOnWhereTheCursorPoints(String topics, int limit, String cursor, String expected) {
+  void paginationResumesAtCursor(String topics, int limit, String cursor, String expected) {
     DescribeTopicPartitionsResponseData response =
         connection.ask(handler, 0, request(topics, limit, cursor));
 
@@ -102,7 +107,7 @@ class DescribeTopicPartitionsHandlerTest {
   }
 
   @Test
-  void theNodesLimitBoundsAPage() {
+  void nodeLimitCapsPageSize() {
     DescribeTopicPartitionsHandler limited =
         new DescribeTopicPartitionsHandler(
             metadata,
@@ -114,7 +119,7 @@ class DescribeTopicPartitionsHandlerTest {
   }
 
   @Test
-  void cursorsThatCannotBeAreRefused() {
+  void rejectsInvalidCursors() {
     assertThatThrownBy(() -> connection.ask(handler, 0, request("five", 6, "five/-2")))
         .hasCauseInstanceOf(InvalidRequestException.class)
         .hasMessageContaining("-2");

@@ -91,7 +91,7 @@ class MetadataHandlerTest {
   }
 
   @Test
-  void clientsSeeTheEndpointsOfTheListenerTheyCameInBy() {
+  void returnsEndpointsOfTheClientsListener() {
     MetadataResponseData response = new TestConnection(OTHER_LISTENER).ask(handler, 13, byName());
 
     assertThat(response.brokers().find(2).host()).isEqualTo("outside2");
@@ -110,7 +110,7 @@ class MetadataHandlerTest {
   }
 
   @Test
-  void aTopicIsCreatedWhenAskedForAndAnsweredInTheSameResponse() {
+  void autoCreatesTopicAndDescribesItInSameResponse() {
     for (int version = handler.minVersion(); version <= handler.maxVersion(); version++) {
       String name = "auto" + version;
       MetadataResponseTopic topic = ask(version, byName(name)).topics().find(name);
@@ -135,7 +135,7 @@ class MetadataHandlerTest {
   }
 
   @Test
-  void invalidNamesAreRefusedAndNeverCreated() {
+  void rejectsInvalidNamesWithoutCreatingTopics() {
     MetadataResponseData response = ask(13, byName("bad name", "", "good"));
 
     assertThat(error(response, "bad name")).isEqualTo(Errors.INVALID_TOPIC_EXCEPTION);
@@ -145,14 +145,14 @@ class MetadataHandlerTest {
   }
 
   @Test
-  void aNameThatCollidesWithAnotherIsRefused() {
+  void rejectsCollidingTopicName() {
     metadata.topic("a.b", 1, 1);
 
     assertThat(error(ask(13, byName("a_b")), "a_b")).isEqualTo(Errors.INVALID_TOPIC_EXCEPTION);
   }
 
   @Test
-  void aTopicInCreationIsNotAvailableYetAndAskedForOnce() {
+  void topicBeingCreatedIsUnavailableAndSubmittedOnce() {
     metadata.hold();
     CompletableFuture<MetadataResponseData> first =
         connection
@@ -176,7 +176,7 @@ class MetadataHandlerTest {
   }
 
   @Test
-  void withoutMetadataLeaderClientsAreToldToAskAgain() {
+  void returnsRetriableErrorWithoutMetadataLeader() {
     NodeIdentity node = new NodeIdentity(1, NODE_1);
     TopicAutoCreation leaderless = new TopicAutoCreation(metadata.withoutLeader(), node);
     MetadataResponseData response =
@@ -186,7 +186,7 @@ class MetadataHandlerTest {
   }
 
   @Test
-  void theClustersOwnTopicsAreCreatedAsTheyNeedToBe() {
+  void createsInternalTopicsWithRequiredSettings() {
     MetadataResponseTopic topic =
         ask(13, byName(Topic.GROUP_METADATA_TOPIC_NAME))
             .topics()
@@ -206,7 +206,7 @@ class MetadataHandlerTest {
   }
 
   @Test
-  void topicsAreFoundByIdAndUnknownIdsAreNamed() {
+  void findsTopicsByIdAndReportsUnknownIds() {
     Uuid id = metadata.topic("orders", 1, 1);
     Uuid unknown = new Uuid(9, 9);
     MetadataResponseData response = ask(12, byId(id, unknown, id));
@@ -265,7 +265,7 @@ class MetadataHandlerTest {
   }
 
   @Test
-  void aLeaderWithoutTheClientsListenerIsNamedSo() {
+  void reportsLeaderThatLacksTheClientsListener() {
     DirectMetadata one = new DirectMetadata(Map.of());
     one.startNode(1, List.of(new Endpoint(LISTENER, "inside", 1, LISTENER)));
     one.topic("orders", 1, 1);
@@ -281,9 +281,9 @@ class MetadataHandlerTest {
         .isEqualTo(Errors.LEADER_NOT_AVAILABLE.code());
   }
 
-  /** The numbers are what Apache Kafka 4.4 answers without an authorizer. */
+  /** The expected values are those that Apache Kafka 4.4 returns without an authorizer. */
   @Test
-  void everythingIsAuthorizedAndSaidOnlyWhenAsked() {
+  void reportsAllOperationsAsAuthorizedOnlyOnRequest() {
     metadata.topic("orders", 1, 1);
     MetadataResponseData asked =
         ask(

@@ -70,7 +70,7 @@ class InitProducerIdHandlerTest {
   }
 
   @Test
-  void theNextBlockIsAskedForBeforeTheCurrentOneIsUsedUp() {
+  void requestsNextBlockBeforeCurrentOneIsExhausted() {
     ask(5, request());
     metadata.hold();
     int asked = metadata.commands().size();
@@ -81,7 +81,7 @@ class InitProducerIdHandlerTest {
   }
 
   @Test
-  void producersWaitForABlockInTheOrderTheyCame() {
+  void producersWaitForBlockInArrivalOrder() {
     metadata.hold();
     List<CompletionStage<InitProducerIdResponseData>> answers = new ArrayList<>();
     for (int i = 0; i < 3; i++) {
@@ -96,7 +96,7 @@ class InitProducerIdHandlerTest {
   }
 
   @Test
-  void beyondTheBoundProducersAreToldToComeAgain() {
+  void returnsRetriableErrorWhenTooManyProducersWait() {
     metadata.hold();
     for (int i = 0; i < ProducerIds.WAITING_COUNT_MAX; i++) {
       connection.askLater(handler, 5, request());
@@ -105,7 +105,7 @@ class InitProducerIdHandlerTest {
   }
 
   @Test
-  void withoutMetadataLeaderProducersAreToldToComeAgain() {
+  void returnsRetriableErrorWithoutMetadataLeader() {
     InitProducerIdHandler leaderless =
         handlerOf(new ProducerIds(metadata.withoutLeader(), 1, () -> 0));
     for (int i = 0; i < 2; i++) {
@@ -116,14 +116,14 @@ class InitProducerIdHandlerTest {
   }
 
   @Test
-  void aBlockRefusedForAnOldNodeEpochIsNotUsed() {
+  void doesNotUseBlockRejectedForStaleNodeEpoch() {
     InitProducerIdHandler stale = handlerOf(new ProducerIds(metadata, 1, () -> 12_345));
     InitProducerIdResponseData response = connection.ask(stale, 5, request());
 
     assertThat(response.errorCode()).isEqualTo(Errors.COORDINATOR_LOAD_IN_PROGRESS.code());
   }
 
-  /** As Kafka 4.4: only a transactional id has an epoch that could be raised. */
+  /** As in Kafka 4.4, only a producer with a transactional id can have its epoch bumped. */
   @Test
   void aRecoveringProducerWithoutTransactionalIdGetsANewId() {
     long first = ask(5, request()).producerId();
@@ -145,9 +145,9 @@ class InitProducerIdHandlerTest {
         .isEqualTo(Errors.INVALID_REQUEST.code());
   }
 
-  /** INVALID_PRODUCER_EPOCH is how clients of old know it. */
+  /** Older clients expect INVALID_PRODUCER_EPOCH. */
   @Test
-  void whatTheCoordinatorSaysOfATransactionalIdIsToldAsTheClientKnowsIt() {
+  void translatesCoordinatorResultForClientVersion() {
     assertThat(ask(4, request().setTransactionalId("t")).errorCode())
         .isEqualTo(Errors.PRODUCER_FENCED.code());
     assertThat(ask(3, request().setTransactionalId("t")).errorCode())
