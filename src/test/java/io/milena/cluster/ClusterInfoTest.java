@@ -29,12 +29,12 @@ class ClusterInfoTest {
           "");
 
   @Test
-  void answerIsReadAsItWasWritten() throws Exception {
+  void responseRoundTrips() throws Exception {
     assertThat(ClusterInfo.decode(ByteBuffer.wrap(CLUSTER.encode()))).isEqualTo(CLUSTER);
   }
 
   @Test
-  void cutAnswerIsRefused() {
+  void rejectsTruncatedResponse() {
     byte[] bytes = CLUSTER.encode();
     for (int length = 0; length < bytes.length; length++) {
       ByteBuffer cut = ByteBuffer.wrap(Arrays.copyOf(bytes, length));
@@ -43,7 +43,7 @@ class ClusterInfoTest {
   }
 
   @Test
-  void nodeThatIsFencedOrNotRegisteredAnyMoreHasBeenGivenUp() {
+  void fencedOrUnregisteredNodeIsConsideredFailed() {
     ClusterInfo known = new ClusterInfo(CLUSTER.clusterId(), 11, List.of(), Set.of(), "");
     assertThat(CLUSTER.hasGivenUp(1, 7, known)).isEmpty();
     assertThat(CLUSTER.hasGivenUp(1, 6, known)).isPresent();
@@ -60,7 +60,7 @@ class ClusterInfoTest {
   }
 
   @Test
-  void fileKeepsTheNodes(@TempDir Path directory) throws Exception {
+  void persistsNodesInFile(@TempDir Path directory) throws Exception {
     assertThat(KnownNodes.read(directory)).isEmpty();
     KnownNodes.of(true, CLUSTER, Optional.empty()).write(directory);
     KnownNodes.of(false, CLUSTER, Optional.of(new Uuid(3, 4))).write(directory);
@@ -71,7 +71,7 @@ class ClusterInfoTest {
   }
 
   @Test
-  void damagedFileIsNamed(@TempDir Path directory) throws Exception {
+  void errorNamesCorruptFile(@TempDir Path directory) throws Exception {
     Files.writeString(directory.resolve("known-nodes.json"), "{\"founder\":tru");
     assertThatThrownBy(() -> KnownNodes.read(directory))
         .isInstanceOf(IOException.class)

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** Everything that members of the metadata group say to each other survives the way. */
+/** Tests that every message between members of the metadata quorum survives serialization. */
 class ClusterMessageFormatTest {
 
   private static ActorTestKit testKit;
@@ -53,7 +53,7 @@ class ClusterMessageFormatTest {
   }
 
   @Test
-  void everyCommandIsForwardedAsItIs() {
+  void everyCommandRoundTrips() {
     List<Object> commands = samples.all(MetadataCommand.class);
     assertThat(commands).hasSizeGreaterThanOrEqualTo(11);
     for (Object command : commands) {
@@ -62,7 +62,7 @@ class ClusterMessageFormatTest {
   }
 
   @Test
-  void everyReplyComesBackAsItIs() {
+  void everyReplyRoundTrips() {
     List<Object> replies = samples.all(MetadataReply.class);
     assertThat(replies).hasSizeGreaterThanOrEqualTo(7);
     for (Object reply : replies) {
@@ -73,7 +73,7 @@ class ClusterMessageFormatTest {
   }
 
   @Test
-  void everyMessageOfRaftArrivesAsItIs() {
+  void everyRaftMessageRoundTrips() {
     List<Object> messages = samples.all(Message.class);
     assertThat(messages).hasSize(Message.class.getPermittedSubclasses().length);
     for (Object message : messages) {
@@ -82,7 +82,7 @@ class ClusterMessageFormatTest {
   }
 
   @Test
-  void leaderTellsOtherNodesItsStatus() {
+  void leaderStatusRoundTrips() {
     ActorRef<MetadataGroup.LeaderStatus> asker =
         testKit.<MetadataGroup.LeaderStatus>createTestProbe().ref();
     verify(new MetadataGroup.GetLeaderStatus(asker, 2));
@@ -90,14 +90,14 @@ class ClusterMessageFormatTest {
   }
 
   @Test
-  void nodesTellEachOtherTheirLoad() {
+  void loadReportRoundTrips() {
     verify(new LoadBalancer.Told(3, 1L << 40, Map.of(7, 1L << 33, 8, 100L)));
     verify(new LoadBalancer.Told(3, 9, Map.of()));
   }
 
-  /** Nodes of two releases: a newer one may say more, and an older one less. */
+  /** A node of a newer release may send more fields, and a node of an older release fewer. */
   @Test
-  void fieldsThatOneSideDoesNotKnowAreNoMistake() throws Exception {
+  void toleratesUnknownAndMissingFields() throws Exception {
     ObjectMapper cbor =
         JacksonObjectMapperProvider.get(Adapter.toClassic(testKit.system()))
             .getOrCreate("jackson-cbor", Optional.empty());

@@ -17,12 +17,12 @@ class LoadInfoTest {
           Map.of(1, 1_000_000L, 40, 0L), List.of(new LoadInfo.PlacedSet(7, 12, 1, 40, -1, 3L)));
 
   @Test
-  void answerIsReadAsItWasWritten() throws Exception {
+  void responseRoundTrips() throws Exception {
     assertThat(LoadInfo.decode(ByteBuffer.wrap(LOAD.encode()))).isEqualTo(LOAD);
   }
 
   @Test
-  void cutAnswerIsRefused() {
+  void rejectsTruncatedResponse() {
     byte[] bytes = LOAD.encode();
     for (int length = 0; length < bytes.length; length++) {
       ByteBuffer cut = ByteBuffer.wrap(Arrays.copyOf(bytes, length));
@@ -31,7 +31,7 @@ class LoadInfoTest {
   }
 
   @Test
-  void whatOldAndNewLeaderToldOfASetIsItsLoad() {
+  void combinesSetLoadReportedByOldAndNewLeader() {
     ClusterLoad load = new ClusterLoad();
     load.told(List.of(Map.of(1, 30L, 2, 5L), Map.of(1, 70L)));
     assertThat(load.bySet()).isEqualTo(Map.of(1, 100L, 2, 5L));

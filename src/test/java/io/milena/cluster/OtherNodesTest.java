@@ -29,7 +29,7 @@ class OtherNodesTest {
   }
 
   @Test
-  void fencedStoppingAndGoneNodesDoNotStay() {
+  void fencedStoppingAndCrashedNodesDoNotCountAsRemaining() {
     CompletableFuture<Void> noneStays = whenNoneStays();
     metadata.fence(2);
     assertThat(noneStays).isNotDone();
@@ -41,14 +41,14 @@ class OtherNodesTest {
   }
 
   @Test
-  void processThatIsGoneDoesNotStayThoughTheGroupHasNotTakenNote() {
+  void crashedNodeDoesNotCountAsRemainingBeforeItIsFenced() {
     metadata.beginShutdown(2);
     others.gone(3, metadata.nodeEpoch(3));
     assertThat(whenNoneStays()).isDone();
   }
 
   @Test
-  void laterLifeOfAGoneNodeStays() {
+  void newIncarnationOfCrashedNodeCountsAsRemaining() {
     metadata.fence(2);
     long before = metadata.nodeEpoch(3);
     metadata.start(life(3, 2));
@@ -59,7 +59,7 @@ class OtherNodesTest {
   }
 
   @Test
-  void nodeThatIsAloneHasNobodyToLeave() {
+  void singleNodeHasNoRemainingPeers() {
     SharedMetadata alone = new SharedMetadata();
     alone.start(life(1, 1));
     assertThat(new OtherNodes(1, alone).whenNoneStays().toCompletableFuture()).isDone();

@@ -20,12 +20,12 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 
 /**
- * Makes an instance of every record below a sealed interface, with something in each component: so
- * that a test covers those that are added later. What it does not know it refuses.
+ * Creates a fully populated instance of every record that a sealed interface permits, so that tests
+ * also cover records that are added later. It fails on a component type that it does not support.
  */
 final class RecordSamples {
 
-  /** Of classes that are no records. */
+  /** Sample instances of classes that are not records. */
   private final Map<Class<?>, Object> given;
 
   private int next = 1;
@@ -37,7 +37,9 @@ final class RecordSamples {
     this.given = given;
   }
 
-  /** One or more of every record that a sealed interface permits, however deep. */
+  /**
+   * Returns one or more instances of every record that a sealed interface permits, at any depth.
+   */
   List<Object> all(Class<?> root) {
     List<Object> samples = new ArrayList<>();
     for (Class<?> permitted : root.getPermittedSubclasses()) {
@@ -54,7 +56,7 @@ final class RecordSamples {
     return samples;
   }
 
-  /** One of a record. */
+  /** Returns a sample instance of a record type. */
   Object of(Class<?> type) {
     return record(type, "key");
   }

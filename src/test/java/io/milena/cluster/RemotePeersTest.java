@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 import org.slf4j.LoggerFactory;
 
-/** Addresses are used again: by other nodes, and by nodes of other clusters. */
+/** Tests messaging when an address is reused by another node of the same or a different cluster. */
 @Isolated
 class RemotePeersTest {
 
@@ -85,7 +85,7 @@ class RemotePeersTest {
     return member.status().toCompletableFuture().join();
   }
 
-  /** What reaches it as if it were the node that used to be there. */
+  /** Returns peers that send to the target as if it were the previous node at that address. */
   private static RemotePeers peers(ActorSystem<Void> from, int nodeId, ActorSystem<Void> to) {
     return new RemotePeers(
         from,
@@ -100,12 +100,12 @@ class RemotePeersTest {
   }
 
   @Test
-  void nodeOfAnotherClusterIsNotHeard() throws Exception {
+  void ignoresNodeOfAnotherCluster() throws Exception {
     assertNotHeard(new ClusterSecret("known to its nodes", new Uuid(2, 2)));
   }
 
   @Test
-  void whoKnowsTheClusterAndItsAddressesButNotItsSecretIsNotHeard() throws Exception {
+  void ignoresSenderWithoutClusterSecret() throws Exception {
     assertNotHeard(new ClusterSecret("guessed", new Uuid(1, 1)));
   }
 
@@ -132,9 +132,11 @@ class RemotePeersTest {
     assertThat(status(member).epoch()).isEqualTo(1);
   }
 
-  /** By a connection of its own: others take no more than 256 KiB at a time. */
+  /**
+   * Large messages use a dedicated connection, because the others accept at most 256 KiB at a time.
+   */
   @Test
-  void whatIsLargeArrivesToo() throws Exception {
+  void deliversLargeMessages() throws Exception {
     ActorSystem<Void> system = system(new Uuid(1, 1), 1);
     MetadataMember member = leader(system);
     RemotePeers peers = peers(system(new Uuid(1, 1), 2), 1, system);
@@ -151,7 +153,7 @@ class RemotePeersTest {
   }
 
   @Test
-  void nodeAtTheAddressOfAnotherDoesNotHearWhatIsSaidToThatOne() throws Exception {
+  void nodeAtReusedAddressIgnoresMessagesForPreviousNode() throws Exception {
     ActorSystem<Void> system = system(new Uuid(1, 1), 1);
     MetadataMember member = leader(system);
     ActorSystem<Void> other = system(new Uuid(1, 1), 2);

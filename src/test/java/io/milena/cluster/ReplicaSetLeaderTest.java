@@ -19,7 +19,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The entities in a real cluster of one, whose metadata group knows a second node. */
+/**
+ * Tests the leader entities in a real single-node cluster whose metadata contains a second node.
+ */
 class ReplicaSetLeaderTest {
 
   private static final MemberIdentity ELSEWHERE = new MemberIdentity(2, new Uuid(2, 1));
@@ -63,7 +65,7 @@ class ReplicaSetLeaderTest {
   }
 
   @Test
-  void entityWhoseSetIsGrantedElsewhereStandsByAndDoesNotClaimItBack() {
+  void entityDoesNotReclaimSetGrantedToAnotherNode() {
     int set = metadata.createTopic("t", 1, 2);
     member.eventually(() -> assertStatus(set, LEADING, 0));
     grantElsewhere(set);
@@ -84,7 +86,7 @@ class ReplicaSetLeaderTest {
   }
 
   @Test
-  void entityAndShardOfARemovedSetGo() {
+  void stopsEntityAndShardOfRemovedSet() {
     int set = metadata.createTopic("t", 1, 2);
     int other = metadata.createTopic("other", 1);
     member.eventually(() -> assertThat(member.entities()).containsExactly(set, other));
@@ -96,7 +98,7 @@ class ReplicaSetLeaderTest {
   }
 
   @Test
-  void whatCrossesNodesIsCborAndNothingElseLeaves() {
+  void onlyCborMessagesAreSentBetweenNodes() {
     SerializationTestKit kit = new SerializationTestKit(member.system);
     TestProbe<ReplicaSetLeader.Status> probe = TestProbe.create(member.system);
     kit.verifySerialization(new ReplicaSetLeader.Start(), true);

@@ -22,7 +22,8 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * The real rules of the metadata group without Raft: decided and applied at once, for all nodes.
+ * A metadata service for all nodes of a test. It uses the real rules without Raft and applies each
+ * decision immediately.
  */
 public final class SharedMetadata implements MetadataService {
 

@@ -12,7 +12,7 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Node 1 has been restarted, and now node 2 is to stop. */
+/** In these tests, node 1 has been restarted and node 2 is about to shut down. */
 class StandInsTest {
 
   private final SharedMetadata metadata = new SharedMetadata();
@@ -71,14 +71,14 @@ class StandInsTest {
   }
 
   @Test
-  void waitsForNobodyWhoDoesNotRun() {
+  void doesNotWaitForStoppedNodes() {
     metadata.createTopic("t", 1, 2, 3);
     metadata.fence(1);
     assertThat(whenReady()).isDone();
   }
 
   @Test
-  void doesNotWaitAnyMoreForOneThatStopsToo() {
+  void stopsWaitingForNodeThatIsAlsoShuttingDown() {
     metadata.createTopic("t", 1, 2, 3);
     restartOne();
     CompletableFuture<Void> ready = whenReady();
@@ -87,7 +87,7 @@ class StandInsTest {
   }
 
   @Test
-  void setsOfOthersAndSetsWithEnoughInSyncDoNotMatter() {
+  void ignoresSetsOfOtherNodesAndSetsWithSufficientIsr() {
     metadata.createTopic("t", 1, 3);
     metadata.start(new MemberIdentity(4, new Uuid(4, 1)));
     metadata.start(new MemberIdentity(5, new Uuid(5, 1)));
@@ -97,7 +97,7 @@ class StandInsTest {
   }
 
   @Test
-  void largestMinimumOfTheTopicsInASetCounts() {
+  void usesLargestMinIsrOfTopicsInSet() {
     metadata.start(new MemberIdentity(4, new Uuid(4, 1)));
     metadata.start(new MemberIdentity(5, new Uuid(5, 1)));
     metadata.createTopic("t", 1, 2, 3, 4, 5);

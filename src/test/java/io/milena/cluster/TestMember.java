@@ -39,7 +39,7 @@ final class TestMember implements AutoCloseable {
   private ReplicaSetLeaders leaders;
 
   /**
-   * @param journal where its persistent actors have their journal
+   * @param journal the location of the journal for this member's persistent actors
    */
   TestMember(int nodeId, Path journal) {
     identity = new MemberIdentity(nodeId, Uuid.randomUuid());
@@ -62,7 +62,7 @@ final class TestMember implements AutoCloseable {
     probe = TestProbe.create(system);
   }
 
-  /** Joins the cluster of another member, or forms one if that is itself. */
+  /** Joins the cluster of the given member, or forms a new cluster if given this member. */
   TestMember join(TestMember other) {
     Cluster cluster = Cluster.get(system);
     cluster.manager().tell(Join.create(Cluster.get(other.system).selfMember().address()));
@@ -86,7 +86,7 @@ final class TestMember implements AutoCloseable {
     get(leaders.handOver(DEADLINE));
   }
 
-  /** Ids of the sets whose entities run here. */
+  /** Returns the IDs of the replica sets whose entities run on this member. */
   Set<Integer> entities() {
     Set<Integer> ids = new TreeSet<>();
     for (ShardRegion.ShardState shard : shards()) {
@@ -95,7 +95,9 @@ final class TestMember implements AutoCloseable {
     return ids;
   }
 
-  /** Ids of the sets whose shards are here, with an entity or without. */
+  /**
+   * Returns the IDs of the replica sets whose shards are on this member, with or without an entity.
+   */
   Set<Integer> shardIds() {
     Set<Integer> ids = new TreeSet<>();
     shards().forEach(shard -> ids.add(Integer.valueOf(shard.shardId())));
@@ -113,7 +115,7 @@ final class TestMember implements AutoCloseable {
         .getShards();
   }
 
-  /** What the entity of a set says, wherever it runs. Would start it, did it not run. */
+  /** Returns the status of a replica set's entity on any node, starting the entity if necessary. */
   ReplicaSetLeader.Status status(int setId) {
     return get(
         ClusterSharding.get(system)
@@ -140,7 +142,7 @@ final class TestMember implements AutoCloseable {
     }
   }
 
-  /** Leaves the cluster and ends, as a node does. */
+  /** Leaves the cluster and terminates, as a node does on shutdown. */
   @Override
   public void close() {
     var _ =

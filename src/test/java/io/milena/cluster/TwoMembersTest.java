@@ -12,7 +12,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Two members of one cluster in this JVM, or three: what a cluster of one cannot show. */
+/** Tests behavior that needs more than one node, with two or three cluster members in this JVM. */
 class TwoMembersTest {
 
   @TempDir Path directory;
@@ -34,7 +34,7 @@ class TwoMembersTest {
   }
 
   @Test
-  void aPlannedHandOverMovesLeaderAndEntityAndTheyComeBackToThePreferredNode() {
+  void plannedHandOverMovesLeaderAndEntityAndBothReturnToPreferredNode() {
     TestMember first = start(1);
     TestMember second = start(2);
     int set = metadata.createTopic("t", 2, 1);
@@ -59,9 +59,9 @@ class TwoMembersTest {
     assertThat(metadata.set(set).leader()).isEqualTo(2);
   }
 
-  /** Such as one whose process was killed, as long as it is not removed. */
+  /** A member whose process was killed behaves like this until it is removed from the cluster. */
   @Test
-  void entitiesStartWhileAThirdMemberDoesNotTakeWhatShardingWrites() {
+  void entitiesStartWhileThirdMemberDoesNotAcknowledgeShardingWrites() {
     TestMember first = start(1);
     start(2);
     TestMember third = new TestMember(3, directory.resolve("node-3"));

@@ -22,7 +22,7 @@ class ClassicGroupJoinTest {
 
   /** KIP-394. */
   @Test
-  void aNewMemberIsSentAwayWithItsIdFirst() {
+  void newMemberMustRejoinWithAssignedMemberId() {
     long first = it.join("");
     assertThat(it.error(first)).isEqualTo(Errors.MEMBER_ID_REQUIRED);
     String memberId = joined(first).memberId();
@@ -48,7 +48,7 @@ class ClassicGroupJoinTest {
   }
 
   @Test
-  void anIdThatIsNotUsedIsForgottenAfterTheSessionTimeout() {
+  void unusedMemberIdExpiresAfterSessionTimeout() {
     String memberId = joined(it.join("")).memberId();
     it.advance(GroupHarness.SESSION_MS);
     assertThat(it.error(it.join(memberId))).isEqualTo(Errors.UNKNOWN_MEMBER_ID);
@@ -56,12 +56,12 @@ class ClassicGroupJoinTest {
   }
 
   @Test
-  void anUnknownMemberIdIsRefused() {
+  void rejectsUnknownMemberId() {
     assertThat(it.error(it.join("nobody"))).isEqualTo(Errors.UNKNOWN_MEMBER_ID);
   }
 
   @Test
-  void sessionTimeoutsOutsideTheLimitsAreRefused() {
+  void rejectsSessionTimeoutOutOfRange() {
     for (int timeoutMs : List.of(5_999, 1_800_001)) {
       long join = it.join(it.joinData("", null).setSessionTimeoutMs(timeoutMs), 9);
       assertThat(it.error(join)).isEqualTo(Errors.INVALID_SESSION_TIMEOUT);
@@ -69,7 +69,7 @@ class ClassicGroupJoinTest {
   }
 
   @Test
-  void protocolsNobodySharesAreRefused() {
+  void rejectsInconsistentProtocols() {
     it.stable(1);
     assertThat(it.error(it.join(it.joinData("", null, "sticky"), 9)))
         .isEqualTo(Errors.INCONSISTENT_GROUP_PROTOCOL);
@@ -81,7 +81,7 @@ class ClassicGroupJoinTest {
   }
 
   @Test
-  void theProtocolWithMostVotesAmongThoseAllOfferWins() {
+  void selectsCommonProtocolWithMostVotes() {
     GroupHarness delayed = new GroupHarness(GroupHarness.config(3_000, Integer.MAX_VALUE));
     delayed.join(delayed.joinData("", "a", "only-a", "sticky", "range"), 9);
     delayed.join(delayed.joinData("", "b", "range", "sticky"), 9);
@@ -106,7 +106,7 @@ class ClassicGroupJoinTest {
   }
 
   @Test
-  void aFullGroupTurnsNewMembersAway() {
+  void fullGroupRejectsNewMembers() {
     GroupHarness small = new GroupHarness(GroupHarness.config(0, 1));
     small.stable(1);
     long join = small.join("");
@@ -115,7 +115,7 @@ class ClassicGroupJoinTest {
   }
 
   @Test
-  void everyoneLearnsOfARebalanceAndTheLeaderAssigns() {
+  void notifiesAllMembersOfRebalanceAndLeaderAssigns() {
     List<String> members = it.stable(2);
     String third = joined(it.join("")).memberId();
     long newcomer = it.join(third);
@@ -167,7 +167,7 @@ class ClassicGroupJoinTest {
   }
 
   @Test
-  void whoDoesNotJoinInTimeIsLeftBehind() {
+  void removesMemberThatDoesNotJoinInTime() {
     List<String> members = it.stable(2);
     long first = it.join(members.get(0));
     for (int second = 0; second < 30; second++) {
@@ -190,7 +190,7 @@ class ClassicGroupJoinTest {
   }
 
   @Test
-  void whoDoesNotSyncInTimeIsRemoved() {
+  void removesMemberThatDoesNotSyncInTime() {
     String first = joined(it.join("")).memberId();
     String second = joined(it.join("")).memberId();
     it.join(first);
@@ -228,7 +228,7 @@ class ClassicGroupJoinTest {
   }
 
   @Test
-  void aLostJoinAnswerIsGivenAgain() {
+  void repeatsLostJoinResponse() {
     String member = it.newMember();
     it.advance(1);
     assertThat(it.group.state()).isEqualTo(GroupState.COMPLETING_REBALANCE);
@@ -238,7 +238,7 @@ class ClassicGroupJoinTest {
   }
 
   @Test
-  void anOlderJoinOfTheSameMemberIsAnsweredWhenANewerComes() {
+  void completesPendingJoinWhenSameMemberJoinsAgain() {
     List<String> members = it.stable(2);
     long older = it.join(members.get(0));
     long newer = it.join(members.get(0));

@@ -23,7 +23,7 @@ class ClassicGroupMemberTest {
   }
 
   @Test
-  void heartbeatsKeepASessionAndSilenceEndsIt() {
+  void sessionExpiresOnlyWithoutHeartbeats() {
     List<String> members = it.stable(2);
     for (int i = 0; i < 3; i++) {
       it.advance(GroupHarness.SESSION_MS - 1);
@@ -42,7 +42,7 @@ class ClassicGroupMemberTest {
   }
 
   @Test
-  void aParkedJoinIsASignOfLife() {
+  void pendingJoinKeepsSessionAlive() {
     List<String> members = it.stable(2);
     long parked = it.join(members.get(0));
     for (int i = 0; i < 20; i++) {
@@ -57,7 +57,7 @@ class ClassicGroupMemberTest {
   }
 
   @Test
-  void theLastMemberThatLeavesLeavesAnEmptyGenerationBehind() {
+  void lastMemberLeavingCreatesEmptyGeneration() {
     List<String> members = it.stable(1);
     assertThat(it.error(it.leave(members.get(0)))).isEqualTo(Errors.NONE);
     assertThat(it.group.state()).isEqualTo(GroupState.EMPTY);
@@ -72,7 +72,7 @@ class ClassicGroupMemberTest {
   }
 
   @Test
-  void aBatchOfLeavingMembersIsAnsweredOneByOne() {
+  void batchLeaveReturnsResultPerMember() {
     List<String> members = it.stable(2);
     String pending = joined(it.join("")).memberId();
     long leave =
@@ -87,7 +87,7 @@ class ClassicGroupMemberTest {
   }
 
   @Test
-  void aMemberThatLeavesWhileItsJoinIsParkedHearsSo() {
+  void leavingCompletesPendingJoinOfMember() {
     List<String> members = it.stable(2);
     long parked = it.join(members.get(0));
     it.leave(members.get(0));
@@ -134,9 +134,12 @@ class ClassicGroupMemberTest {
     assertThat(it.error(it.sync(former, 1, Map.of()))).isEqualTo(Errors.UNKNOWN_MEMBER_ID);
   }
 
-  /** The rebalance that waited for its former self to sync would cost everybody another one. */
+  /**
+   * A rebalance that waited for the replaced member to sync would force all members to rebalance
+   * again.
+   */
   @Test
-  void nobodyWaitsForTheFormerSelfOfAStaticMember() {
+  void rebalanceDoesNotWaitForReplacedStaticMember() {
     long leaderJoin = it.joinStatic("", "a");
     it.joinStatic("", "b");
     it.advance(1);
@@ -152,7 +155,7 @@ class ClassicGroupMemberTest {
   }
 
   @Test
-  void beforeVersion9AReturnedLeaderIsToldItFollows() {
+  void rejoiningStaticLeaderIsTreatedAsFollowerBeforeVersion9() {
     String former = stableStatic();
     long again = it.join(it.joinData("", "a"), 8);
     assertThat(joined(again).leader()).isEqualTo(former);
@@ -161,7 +164,7 @@ class ClassicGroupMemberTest {
   }
 
   @Test
-  void theFormerSelfOfAStaticMemberIsFenced() {
+  void fencesReplacedStaticMember() {
     String former = stableStatic();
     it.joinStatic("", "a");
     assertThat(it.error(it.join(it.joinData(former, "a"), 9))).isEqualTo(Errors.FENCED_INSTANCE_ID);
@@ -170,7 +173,7 @@ class ClassicGroupMemberTest {
   }
 
   @Test
-  void aParkedRequestOfTheFormerSelfIsFenced() {
+  void fencesPendingRequestOfReplacedStaticMember() {
     List<String> members = it.stable(1);
     long parked = it.joinStatic("", "a");
     it.joinStatic("", "a");
@@ -179,7 +182,7 @@ class ClassicGroupMemberTest {
   }
 
   @Test
-  void aReturnThatCannotBeStoredIsUndone() {
+  void revertsStaticRejoinThatCannotBeStored() {
     String former = stableStatic();
     it.holdAppends = true;
     long again = it.joinStatic("", "a");
@@ -198,7 +201,7 @@ class ClassicGroupMemberTest {
   }
 
   @Test
-  void membersLiveOnWhenTheCoordinatorMoves() {
+  void membersSurviveCoordinatorMove() {
     List<String> members = it.stable(2);
     it.restart();
     assertThat(it.group.state()).isEqualTo(GroupState.STABLE);
@@ -220,7 +223,7 @@ class ClassicGroupMemberTest {
   }
 
   @Test
-  void thoseWhoWaitAreSentOnWhenTheCoordinatorStops() {
+  void redirectsPendingRequestsWhenCoordinatorStops() {
     List<String> members = it.stable(2);
     long parked = it.join(members.get(0));
     it.run(it.group.stop());
@@ -243,7 +246,7 @@ class ClassicGroupMemberTest {
   }
 
   @Test
-  void aGroupThatIsNotThereIsDeadAndFromVersion6AnError() {
+  void unknownGroupIsDescribedAsDeadAndIsErrorFromVersion6() {
     DescribedGroup before =
         it.answer(DescribedGroup.class, it.send(new GroupRequest.Describe("g", (short) 5)));
     assertThat(before.groupState()).isEqualTo("Dead");

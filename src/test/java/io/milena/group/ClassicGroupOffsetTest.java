@@ -35,7 +35,7 @@ class ClassicGroupOffsetTest {
   }
 
   @Test
-  void anOffsetIsSeenOnlyOnceItIsStored() {
+  void offsetIsVisibleOnlyAfterItIsStored() {
     it.holdAppends = true;
     long commit = it.commit("", -1, 42);
     assertThat(it.isAnswered(commit)).isFalse();
@@ -46,7 +46,7 @@ class ClassicGroupOffsetTest {
   }
 
   @Test
-  void anOffsetThatCannotBeStoredIsNotThere() {
+  void offsetThatCannotBeStoredIsNotVisible() {
     it.commit("", -1, 41);
     it.holdAppends = true;
     long commit = it.commit("", -1, 42);
@@ -55,9 +55,9 @@ class ClassicGroupOffsetTest {
     assertThat(it.committed()).isEqualTo(41);
   }
 
-  /** The records stay in the log: a restart would find them. */
+  /** The records remain in the log, so a restarted coordinator would load them. */
   @Test
-  void aWriteThatTimedOutFailsForTheClientYetIsInTheLog() {
+  void timedOutWriteFailsButRemainsInLog() {
     it.holdAppends = true;
     long commit = it.commit("", -1, 42);
     it.completeAppends(Errors.REQUEST_TIMED_OUT);
@@ -66,7 +66,7 @@ class ClassicGroupOffsetTest {
   }
 
   @Test
-  void commitsOfAGroupThatIsNotThereAreRefused() {
+  void rejectsCommitForUnknownGroup() {
     OffsetCommitRequestData data = GroupHarness.commitData("m", 1, 42);
     assertThat(it.error(it.send(new GroupRequest.CommitOffsets(data, (short) 9))))
         .isEqualTo(Errors.GROUP_ID_NOT_FOUND);
@@ -97,7 +97,7 @@ class ClassicGroupOffsetTest {
   }
 
   @Test
-  void aCommitKeepsTheSession() {
+  void commitRenewsSession() {
     List<String> members = it.stable(1);
     for (int i = 0; i < 3; i++) {
       it.advance(GroupHarness.SESSION_MS - 1);
@@ -106,7 +106,7 @@ class ClassicGroupOffsetTest {
   }
 
   @Test
-  void metadataThatIsTooLongIsRefusedForItsPartitionOnly() {
+  void rejectsOversizedMetadataOnlyForItsPartition() {
     OffsetCommitRequestData data = GroupHarness.commitData("", -1, 42);
     data.topics().getFirst().partitions().getFirst().setCommittedMetadata("ä".repeat(4_097));
     OffsetCommitRequestData other = GroupHarness.commitData("", -1, 43);
@@ -186,7 +186,7 @@ class ClassicGroupOffsetTest {
   }
 
   @Test
-  void aGroupWithMembersLosesOldOffsetsOfTopicsItLeftOnly() {
+  void activeGroupExpiresOnlyOffsetsOfUnsubscribedTopics() {
     it.commit("", -1, 42);
     OffsetCommitRequestData left = GroupHarness.commitData("", -1, 7);
     left.topics().getFirst().setName("left");
@@ -202,7 +202,7 @@ class ClassicGroupOffsetTest {
   }
 
   @Test
-  void anOldClientsOwnRetentionCounts() {
+  void honorsRetentionTimeFromOldClient() {
     OffsetCommitRequestData data = GroupHarness.commitData("", -1, 42).setRetentionTimeMs(1_000);
     it.send(new GroupRequest.CommitOffsets(data, (short) 4));
     it.restart();
@@ -246,9 +246,12 @@ class ClassicGroupOffsetTest {
     assertThat(it.error(it.send(new GroupRequest.Delete("g")))).isEqualTo(Errors.NON_EMPTY_GROUP);
   }
 
-  /** librdkafka's test 0081 deletes groups some ms after the sessions of their static members. */
+  /**
+   * Test 0081 of librdkafka deletes groups a few milliseconds after the sessions of their static
+   * members expire.
+   */
   @Test
-  void aGroupIsDeletedOnceTheLastSessionIsOverHoweverLateItsTimerIs() {
+  void deletesGroupAfterLastSessionExpiresEvenIfTimerIsLate() {
     it.stable(1);
     it.oversleep(GroupHarness.SESSION_MS - 1);
     assertThat(it.error(it.send(new GroupRequest.Delete("g")))).isEqualTo(Errors.NON_EMPTY_GROUP);
@@ -258,7 +261,7 @@ class ClassicGroupOffsetTest {
   }
 
   @Test
-  void anOffsetIsDeletedOnceTheLastSessionIsOverHoweverLateItsTimerIs() {
+  void deletesOffsetAfterLastSessionExpiresEvenIfTimerIsLate() {
     List<String> members = it.stable(1);
     it.commit(members.get(0), 1, 42);
     it.oversleep(GroupHarness.SESSION_MS);
@@ -267,7 +270,7 @@ class ClassicGroupOffsetTest {
   }
 
   @Test
-  void aDeletedGroupIsGoneAndItsNameIsFree() {
+  void deletedGroupIdCanBeReused() {
     assertThat(it.error(it.send(new GroupRequest.Delete("g"))))
         .isEqualTo(Errors.GROUP_ID_NOT_FOUND);
     List<String> members = it.stable(1);
@@ -283,7 +286,7 @@ class ClassicGroupOffsetTest {
   }
 
   @Test
-  void aCommitUnderWayIsCoveredByADeletion() {
+  void deletionRemovesInFlightCommit() {
     it.holdAppends = true;
     it.commit("", -1, 42);
     long delete = it.send(new GroupRequest.Delete("g"));
@@ -296,7 +299,7 @@ class ClassicGroupOffsetTest {
   }
 
   @Test
-  void aDeletionThatCannotBeStoredLeavesTheGroup() {
+  void keepsGroupIfDeletionCannotBeStored() {
     it.commit("", -1, 42);
     it.holdAppends = true;
     long delete = it.send(new GroupRequest.Delete("g"));
@@ -306,7 +309,7 @@ class ClassicGroupOffsetTest {
   }
 
   @Test
-  void offsetsOfADeletedTopicAreForgotten() {
+  void removesOffsetsOfDeletedTopic() {
     List<String> members = it.stable(1);
     it.commit(members.get(0), 1, 42);
     assertThat(it.group.isConcernedBy(new Notice.TopicsDeleted(Set.of("other")))).isFalse();

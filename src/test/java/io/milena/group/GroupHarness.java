@@ -29,8 +29,8 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.protocol.Message;
 
 /**
- * Drives one {@link ClassicGroup} by hand: moves its clock, keeps its records as the log would, and
- * completes its writes at once or when told to.
+ * Drives one {@link ClassicGroup} manually. The harness advances the clock, stores the group's
+ * records as the log would, and completes writes either immediately or on demand.
  */
 final class GroupHarness {
 
@@ -84,7 +84,7 @@ final class GroupHarness {
     return new Moment(nowMs, nowMs + 1_700_000_000_000L);
   }
 
-  /** Moves the clock, waking the group whenever it asked for it. */
+  /** Advances the clock and wakes the group at each time that it scheduled. */
   void advance(long ms) {
     long untilMs = nowMs + ms;
     while (group.wakeAtMs() <= untilMs) {
@@ -94,7 +94,7 @@ final class GroupHarness {
     nowMs = untilMs;
   }
 
-  /** Moves the clock without waking the group: its timer is late. */
+  /** Advances the clock without waking the group, to simulate a late timer. */
   void oversleep(long ms) {
     nowMs += ms;
   }
@@ -120,7 +120,7 @@ final class GroupHarness {
     }
   }
 
-  /** The coordinator moves: what was in memory only is gone. */
+  /** Simulates a coordinator move, which loses all state that was only in memory. */
   void restart() {
     group = new ClassicGroup(GROUP, config);
     log.forEach(group::replay);
@@ -136,7 +136,7 @@ final class GroupHarness {
     return requestId;
   }
 
-  /** The answer to a request, or null while there is none. */
+  /** Returns the response to a request, or null if there is none yet. */
   <R extends Message> R answer(Class<R> type, long requestId) {
     return type.cast(replies.get(requestId));
   }
@@ -168,7 +168,7 @@ final class GroupHarness {
     };
   }
 
-  /** A JoinGroup to be changed before it is sent. */
+  /** Returns a JoinGroup request that the test can modify before sending it. */
   JoinGroupRequestData joinData(String memberId, String instanceId, String... assignors) {
     JoinGroupRequestData data =
         new JoinGroupRequestData()
@@ -206,7 +206,10 @@ final class GroupHarness {
     return join(joinData(memberId, instanceId), 9);
   }
 
-  /** Joins as a client of version 4 or later does: once for the id, once to be a member. */
+  /**
+   * Joins as a client of version 4 or later does: once to get a member ID, and again to become a
+   * member.
+   */
   String newMember() {
     String memberId = answer(JoinGroupResponseData.class, join("")).memberId();
     join(memberId);
@@ -269,7 +272,7 @@ final class GroupHarness {
         new GroupRequest.CommitOffsets(commitData(memberId, generation, offset), (short) 9));
   }
 
-  /** The committed offset of topic-0, or -1. */
+  /** Returns the committed offset of topic-0, or -1 if there is none. */
   long committed() {
     return committed(new TopicPartition("topic", 0));
   }

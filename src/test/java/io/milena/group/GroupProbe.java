@@ -8,7 +8,7 @@ import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequest
 import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopics;
 import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseGroup;
 
-/** Looks into a group the way a client would. */
+/** Inspects a group the way a client would. */
 final class GroupProbe {
 
   private GroupProbe() {}

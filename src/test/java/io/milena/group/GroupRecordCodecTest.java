@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Holds the codec against bytes that Apache Kafka wrote. */
+/** Tests the codec against bytes that Apache Kafka wrote. */
 class GroupRecordCodecTest {
 
   private static final List<String[]> GOLDEN = golden();
@@ -107,7 +107,7 @@ class GroupRecordCodecTest {
   }
 
   @Test
-  void whatALaterVersionWroteIsLeftAlone() {
+  void ignoresRecordsOfLaterVersions() {
     assertThat(GroupRecordCodec.decode(offsetKey(), bytes("0005ffff")))
         .isEqualTo(new GroupRecord.Unknown("g", (short) 1, (short) 5));
     assertThat(GroupRecordCodec.decode(bytes("0003000167"), bytes("0000")))
@@ -115,7 +115,7 @@ class GroupRecordCodecTest {
   }
 
   @Test
-  void aCutRecordIsRefused() {
+  void rejectsTruncatedRecord() {
     String whole = VALUES.get("group-metadata-value-v3");
     ByteBuffer cut = bytes(whole.substring(0, whole.length() / 2 / 2 * 2));
     assertThatThrownBy(() -> GroupRecordCodec.decode(groupKey(), cut))

@@ -33,9 +33,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * A group whose members join, leave, crash and come back over a network that delays, loses and
- * duplicates, and whose coordinator restarts from its records, some of the last lost. A seed is a
- * whole run.
+ * Simulates a group whose members join, leave, crash and restart over a network that delays, drops
+ * and duplicates messages. The coordinator restarts from its records and may lose the most recent
+ * ones. The seed determines the entire run.
  */
 class GroupSimulationTest {
 
@@ -51,7 +51,7 @@ class GroupSimulationTest {
 
   @ParameterizedTest
   @MethodSource("seeds")
-  void membersAgreeWhateverHappensAndSettleWhenItStops(long seed) {
+  void membersStayConsistentUnderFaultsAndConvergeAfterwards(long seed) {
     try {
       new World(seed).run();
     } catch (Throwable failed) {
@@ -71,7 +71,7 @@ class GroupSimulationTest {
     private final Deque<Effects.Append> appends = new ArrayDeque<>();
     private final Map<Long, Consumer<Message>> waiting = new HashMap<>();
 
-    /** Who was given a partition in a generation: never two. */
+    /** The owner of each partition in each generation. A partition must never have two owners. */
     private final Map<String, String> owners = new HashMap<>();
 
     private final List<Client> clients = new ArrayList<>();
@@ -87,7 +87,7 @@ class GroupSimulationTest {
     World(long seed) {
       random = new Random(seed);
       for (int i = 0; i < MEMBERS; i++) {
-        // Every other one is static: it comes back as itself.
+        // Every second client is a static member, which keeps its identity when it restarts.
         clients.add(new Client(i % 2 == 0 ? null : "instance-" + i));
       }
     }
@@ -139,7 +139,10 @@ class GroupSimulationTest {
       after(random.nextInt(15_000), this::fault);
     }
 
-    /** Some of the writes under way made it, the rest is lost, and so is everything in memory. */
+    /**
+     * Restarts the coordinator. Some in-flight writes survive; the others and all in-memory state
+     * are lost.
+     */
     void restart() {
       for (int kept = random.nextInt(appends.size() + 1); kept > 0; kept--) {
         store(appends.poll().records());
@@ -192,7 +195,7 @@ class GroupSimulationTest {
       }
     }
 
-    /** Writes end in their order; now and then one fails and leaves nothing behind. */
+    /** Completes writes in order. Occasionally a write fails and stores nothing. */
     void complete() {
       Effects.Append append = appends.poll();
       Errors error = faulty() && random.nextInt(20) == 0 ? Errors.NOT_ENOUGH_REPLICAS : Errors.NONE;
@@ -220,7 +223,7 @@ class GroupSimulationTest {
       }
     }
 
-    /** Each copy of a JoinGroup is given an id of its own, as on a real connection. */
+    /** Assigns a unique ID to each copy of a JoinGroup request, as a real connection would. */
     GroupRequest<?> arrived(GroupRequest<?> request) {
       return request instanceof GroupRequest.Join join
           ? new GroupRequest.Join(
@@ -232,7 +235,7 @@ class GroupSimulationTest {
           : request;
     }
 
-    /** What is in memory is what a replay of the log gives. */
+    /** Checks that the in-memory state equals the result of replaying the log. */
     void check() {
       group.checkInvariants();
       if (random.nextInt(50) == 0) {
@@ -246,7 +249,7 @@ class GroupSimulationTest {
       }
     }
 
-    /** A consumer: joins, syncs, sends heartbeats, commits. */
+    /** A simulated consumer that joins, syncs, sends heartbeats and commits offsets. */
     private final class Client {
       private final String instanceId;
       private String memberId = "";
@@ -280,7 +283,9 @@ class GroupSimulationTest {
         crash();
       }
 
-      /** Sends a request of this step of life; a later step makes its answer meaningless. */
+      /**
+       * Sends a request. The response is ignored if the client has moved to a later step by then.
+       */
       private void ask(GroupRequest<?> request, Consumer<Message> receiver) {
         int step = ++life;
         send(

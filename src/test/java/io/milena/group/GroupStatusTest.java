@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** What a group publishes of itself. */
+/** Tests the status that a group publishes. */
 class GroupStatusTest {
 
   private final GroupHarness it = GroupHarness.create();
@@ -16,7 +16,7 @@ class GroupStatusTest {
   }
 
   @Test
-  void aRebalanceSaysWhyItBeganAndWhomItAwaits() {
+  void rebalanceStatusReportsReasonAndAwaitedMembers() {
     String first = it.newMember();
     it.advance(0);
     it.sync(first, 1, Map.of());
@@ -40,7 +40,7 @@ class GroupStatusTest {
   }
 
   @Test
-  void aCommitIsPublishedWithoutChangingWhatWasAndAHeartbeatIsNot() {
+  void commitPublishesNewStatusWithoutMutatingOldOneAndHeartbeatDoesNot() {
     String member = it.newMember();
     it.advance(0);
     it.sync(member, 1, Map.of());

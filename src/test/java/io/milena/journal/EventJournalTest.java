@@ -43,7 +43,7 @@ class EventJournalTest {
   }
 
   @Test
-  void tornLastWriteIsDroppedWhereverItWasCut() throws IOException {
+  void dropsTornLastWriteAtAnyTruncationPoint() throws IOException {
     try (var journal = open(Disk.REAL)) {
       journal.write("a", List.of(event(1))).join();
     }
@@ -66,7 +66,7 @@ class EventJournalTest {
   }
 
   @Test
-  void lengthenedFileOfZerosIsATornWrite() throws IOException {
+  void treatsTrailingZerosAsTornWrite() throws IOException {
     try (var journal = open(Disk.REAL)) {
       journal.write("a", List.of(event(1))).join();
     }
@@ -79,13 +79,13 @@ class EventJournalTest {
   }
 
   @Test
-  void aReserveBehindTheEventsIsNeitherLossNorDamageAfterAKill(@TempDir Path killed)
+  void reservedSpaceAfterEventsIsNotLossOrCorruptionAfterKill(@TempDir Path killed)
       throws IOException {
     try (var journal = open(Disk.REAL)) {
       writeSegments(journal, "a", 40);
       List<Long> numbers = JournalSegment.numbersIn(directory);
       for (long number : numbers) {
-        // What a kill leaves: nothing was closed.
+        // This is the state after a kill: no file was closed.
         String name = "%020d.journal".formatted(number);
         long size = Files.size(directory.resolve(name));
         if (number == numbers.getLast()) {
@@ -113,7 +113,7 @@ class EventJournalTest {
   }
 
   @Test
-  void damageInASealedSegmentIsRefusedAndNamed() throws IOException {
+  void reportsCorruptionInSealedSegment() throws IOException {
     try (var journal = open(Disk.REAL)) {
       writeSegments(journal, "a", 40);
     }
@@ -131,9 +131,9 @@ class EventJournalTest {
     open(Disk.REAL).close();
   }
 
-  /** Cutting it off with all that follows would forget votes and entries that were acknowledged. */
+  /** Truncating the journal at the corruption would lose acknowledged votes and entries. */
   @Test
-  void damageAmongAcknowledgedEventsIsNoTornWrite() throws IOException {
+  void corruptionAmongAcknowledgedEventsIsNotTreatedAsTornWrite() throws IOException {
     try (var journal = open(Disk.REAL)) {
       for (int i = 1; i <= 6; i++) {
         journal.write("a", List.of(event(i))).join();
@@ -150,9 +150,9 @@ class EventJournalTest {
     assertThat(Files.readAllBytes(file)).isEqualTo(content);
   }
 
-  /** Two that shared a flush: the disk may have written the second and not the first. */
+  /** If two writes share a flush, the disk may have stored the second but not the first. */
   @Test
-  void tornWriteMayHaveAWholeOneBehindIt() throws Exception {
+  void tornWriteMayBeFollowedByCompleteWrite() throws Exception {
     var disk = new GatedDisk();
     try (var journal = open(disk)) {
       var first = journal.write("first", List.of(event(1)));
@@ -176,7 +176,7 @@ class EventJournalTest {
   }
 
   @Test
-  void writesThatWaitShareOneFlush() throws Exception {
+  void pendingWritesShareOneFlush() throws Exception {
     var disk = new GatedDisk();
     try (var journal = open(disk)) {
       var first = journal.write("first", List.of(event(1)));
@@ -193,7 +193,7 @@ class EventJournalTest {
     assertThat(disk.forces).hasValue(2);
   }
 
-  /** What frees the disk is small, and has to be written first. */
+  /** An operation that frees disk space is small, and must be written before it takes effect. */
   @Test
   void largeWriteThatFindsNoSpaceLeavesTheReserveForSmallOnes() throws Exception {
     Optional<SmallDisk> mounted = SmallDisk.mount(directory, "4m");
@@ -213,7 +213,7 @@ class EventJournalTest {
   }
 
   @Test
-  void failedFlushRefusesEverythingFromThenOn() throws IOException {
+  void rejectsAllOperationsAfterFailedFlush() throws IOException {
     var disk = new FailingDisk();
     try (var journal = open(disk)) {
       journal.write("a", List.of(event(1))).join();
@@ -227,14 +227,14 @@ class EventJournalTest {
           .withMessageContaining("restart the node");
       assertThat(journal.failed()).isCompleted();
     }
-    // What was reported as failed may be there or not; what was acknowledged is.
+    // A write that was reported as failed may or may not be stored. An acknowledged write must be.
     try (var journal = open(Disk.REAL)) {
       assertThat(replayed(journal, "a", 1, 9, 9)).startsWith(1L);
     }
   }
 
   @Test
-  void wantOfFilesRefusesAWriteAndNothingElse() throws IOException {
+  void fileDescriptorShortageFailsOnlyCurrentWrite() throws IOException {
     var disk = new ShortDisk();
     try (var journal = open(disk)) {
       disk.isShort = true;
@@ -256,7 +256,7 @@ class EventJournalTest {
   }
 
   @Test
-  void anErrorOfTheWriterIsAFailureLikeAnyOther() throws IOException {
+  void errorInWriterIsHandledLikeAnyOtherFailure() throws IOException {
     var broken =
         new Disk() {
           @Override
@@ -274,7 +274,7 @@ class EventJournalTest {
   }
 
   @Test
-  void deletedEventsAreGoneAndTheirSegmentsToo() throws IOException {
+  void removesDeletedEventsAndTheirSegments() throws IOException {
     try (var journal = open(Disk.REAL)) {
       writeSegments(journal, "a", 60);
       long filesBefore = JournalSegment.numbersIn(directory).size();
@@ -295,7 +295,7 @@ class EventJournalTest {
     try (var journal = open(Disk.REAL)) {
       writeSegments(journal, "a", 30);
       journal.deleteTo("a", Long.MAX_VALUE).join();
-      // More and more segments come and go; the note must be carried along.
+      // The highest sequence number must be carried forward as segments are created and deleted.
       for (int round = 0; round < 5; round++) {
         writeSegments(journal, "other-" + round, 30);
         journal.deleteTo("other-" + round, Long.MAX_VALUE).join();
@@ -309,7 +309,7 @@ class EventJournalTest {
   }
 
   @Test
-  void longReplayComesInOrderAndOnce() throws IOException {
+  void longReplayDeliversEventsInOrderAndOnce() throws IOException {
     try (var journal = open(Disk.REAL)) {
       writeSegments(journal, "a", 300);
       var expected = java.util.stream.LongStream.rangeClosed(1, 300).boxed().toList();
@@ -360,7 +360,7 @@ class EventJournalTest {
     }
   }
 
-  /** Writes until it is killed; prints what was acknowledged. */
+  /** A process that writes until it is killed and prints each acknowledged write. */
   static final class Victim {
     public static void main(String[] arguments) throws IOException {
       try (var journal = new EventJournal(Path.of(arguments[0]), SEGMENT_BYTES, Disk.REAL)) {
@@ -410,7 +410,7 @@ class EventJournalTest {
     return new StoredEvent(sequenceNumber, data);
   }
 
-  /** Holds the first flush until it is let go. */
+  /** A disk that blocks the first flush until the test releases it. */
   private static final class GatedDisk implements Disk {
     final CountDownLatch entered = new CountDownLatch(1);
     final CountDownLatch gate = new CountDownLatch(1);
@@ -434,7 +434,7 @@ class EventJournalTest {
     }
   }
 
-  /** Has no file left to open a directory with. */
+  /** A disk that has no file descriptor left to open a directory. */
   private static final class ShortDisk implements Disk {
     volatile boolean isShort;
 

@@ -19,7 +19,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A typed persistent actor over both plugins, across restarts of its actor system. */
+/** Tests a typed persistent actor with both plugins across restarts of its actor system. */
 class PersistentActorTest {
   private static final int EVENTS_PER_LIFE = 25;
   private static final Duration PATIENCE = Duration.ofSeconds(20);
@@ -61,7 +61,7 @@ class PersistentActorTest {
         .withFallback(ConfigFactory.load());
   }
 
-  /** Adds a letter, or none, and says what there is then. */
+  /** A command that optionally appends a letter and replies with the resulting state. */
   private record Add(String letter, ActorRef<String> replyTo) {}
 
   private static final class Letters extends EventSourcedBehavior<Add, String, String> {

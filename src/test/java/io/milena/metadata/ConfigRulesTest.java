@@ -78,7 +78,7 @@ class ConfigRulesTest {
 
   @ParameterizedTest
   @MethodSource("refusedChanges")
-  void refusedChangeChangesNothing(ConfigResource resource, ConfigChange change, String error) {
+  void rejectedChangeHasNoEffect(ConfigResource resource, ConfigChange change, String error) {
     MetadataFixture group = MetadataFixture.withNodes(1);
     group.create(topic("t", 1, 1));
     var before = group.image().configs();
@@ -89,7 +89,7 @@ class ConfigRulesTest {
   }
 
   @Test
-  void everyOperationOfOneResourceOrNone() {
+  void operationsOnOneResourceAreAtomic() {
     MetadataFixture group = MetadataFixture.withNodes(1);
     group.create(topic("t", 1, 1));
     group.alter(topicResource("t"), set("retention.ms", "5"), set("retention.bytes", "no"));
@@ -97,7 +97,7 @@ class ConfigRulesTest {
   }
 
   @Test
-  void contradictingValuesAreRefused() {
+  void rejectsConflictingValues() {
     MetadataFixture group = MetadataFixture.withNodes(1);
     group.create(topic("t", 1, 1));
     group.alter(topicResource("t"), set("max.compaction.lag.ms", "100"));
@@ -107,7 +107,7 @@ class ConfigRulesTest {
   }
 
   @Test
-  void appendAndSubtractStartFromTheValueThatHolds() {
+  void appendAndSubtractStartFromEffectiveValue() {
     MetadataFixture group = MetadataFixture.withNodes(1);
     group.create(topic("t", 1, 1));
     ConfigResource topic = topicResource("t");
@@ -137,7 +137,7 @@ class ConfigRulesTest {
   }
 
   @Test
-  void resourceOrKeyNamedTwiceIsRefused() {
+  void rejectsDuplicateResourceOrKey() {
     MetadataFixture group = MetadataFixture.withNodes(1);
     group.create(topic("t", 1, 1));
     ConfigChanges changes =
@@ -161,7 +161,7 @@ class ConfigRulesTest {
   }
 
   @Test
-  void theStrongestPlaceWinsAndEveryPlaceIsASynonym() {
+  void highestPrecedenceSourceWinsAndEverySourceIsASynonym() {
     MetadataFixture group = MetadataFixture.withNodes(1);
     group.create(topic("t", 1, 1));
     Map<String, String> file = Map.of("node.id", "0", "log.retention.hours", "2");
@@ -196,7 +196,7 @@ class ConfigRulesTest {
   }
 
   @Test
-  void describedNodeSaysWhatIsReadOnly() {
+  void describeNodeMarksReadOnlyConfigs() {
     MetadataFixture group = MetadataFixture.withNodes(1);
     List<EffectiveConfig> node = EffectiveConfigs.describeNode(group.image(), NODE);
     assertThat(node)
@@ -228,7 +228,7 @@ class ConfigRulesTest {
   }
 
   @Test
-  void groupConfigFallsBackToTheNodes() {
+  void groupConfigFallsBackToNodeConfig() {
     MetadataFixture group = MetadataFixture.withNodes(1);
     ConfigResource resource = new ConfigResource(ConfigResource.Type.GROUP, "g");
     group.alter(resource, set("consumer.session.timeout.ms", "50000"));

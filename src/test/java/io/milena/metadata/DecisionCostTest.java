@@ -18,15 +18,16 @@ import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
 
 /**
- * A decision about one topic costs the same however many there are. Counted in bytes allocated:
- * time is nobody's to promise here, and going through all topics makes garbage.
+ * Tests that the cost of a decision about one topic does not depend on the number of topics. The
+ * cost is measured in allocated bytes, because timing is unreliable and iterating over all topics
+ * allocates memory.
  */
 class DecisionCostTest {
 
   private static final int FEW = 100;
   private static final int MANY = 10_000;
 
-  /** Eight bytes for each of the many. */
+  /** The allowed extra allocation: eight bytes per topic in the large cluster. */
   private static final long MORE_BYTES_MAX = 80_000;
 
   private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
@@ -34,7 +35,7 @@ class DecisionCostTest {
   private static final DecisionContext CONTEXT = new DecisionContext(Map.of(), Uuid::randomUuid);
 
   @Test
-  void makingChangingAndDeletingATopicCostsTheSameAmongMany() {
+  void costOfCreatingAlteringAndDeletingTopicIsIndependentOfTopicCount() {
     assertThat(bytes(MANY)).isLessThan(bytes(FEW) + MORE_BYTES_MAX);
   }
 
@@ -48,7 +49,7 @@ class DecisionCostTest {
                     .mapToObj(i -> MetadataFixture.topic("team_" + i + ".orders", 1, 3))
                     .toList(),
                 false));
-    use(image, "first_one"); // loads what it needs
+    use(image, "first_one"); // warm-up run
     long before = THREADS.getCurrentThreadAllocatedBytes();
     use(image, "second_one");
     return THREADS.getCurrentThreadAllocatedBytes() - before;

@@ -12,13 +12,13 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 
-/** KIP-460, and unclean election where a topic asks for it. */
+/** Tests leader election (KIP-460), and unclean election for topics that enable it. */
 class ElectionRulesTest {
 
   private static final TopicPartition SAFE = new TopicPartition("safe", 0);
   private static final TopicPartition LOSSY = new TopicPartition("lossy", 0);
 
-  /** Two topics in one set of the nodes 0, 1 and 2. */
+  /** Returns a cluster with two topics in one replica set on nodes 0, 1 and 2. */
   private static MetadataFixture twoTopics() {
     MetadataFixture group = MetadataFixture.withNodes(4);
     group.create(MetadataFixture.topic("safe", Map.of(0, List.of(0, 1, 2))));
@@ -46,7 +46,10 @@ class ElectionRulesTest {
         .isEqualTo(Errors.NONE);
   }
 
-  /** Node 0 alone has every record when it dies; 1 and 2 are back, but behind. */
+  /**
+   * Fails node 0 while it is the only replica with all records. Nodes 1 and 2 are running again but
+   * lag.
+   */
   private static void loseLeader(MetadataFixture group) {
     group.fence(1);
     group.fence(2);
@@ -78,7 +81,7 @@ class ElectionRulesTest {
   }
 
   @Test
-  void unknownPartitionsAreRefusedByName() {
+  void rejectsUnknownPartitionsIndividually() {
     MetadataFixture group = twoTopics();
     assertThat(elect(group, true, new TopicPartition("none", 0), new TopicPartition("safe", 7)))
         .containsExactly(
@@ -93,7 +96,7 @@ class ElectionRulesTest {
   }
 
   @Test
-  void askingForAllAnswersOnlyForThoseThatNeededIt() {
+  void electionForAllPartitionsReportsOnlyThoseThatNeededIt() {
     MetadataFixture group = twoTopics();
     group.create(MetadataFixture.topic("fine", Map.of(0, List.of(3))));
     group.fence(0);
@@ -106,7 +109,7 @@ class ElectionRulesTest {
   }
 
   @Test
-  void withoutAConfigurationNobodyLeadsWhatOnlyADeadNodeHas() {
+  void noUncleanElectionByDefault() {
     MetadataFixture group = twoTopics();
     loseLeader(group);
     assertThat(group.setOf("safe", 0).leader()).isEqualTo(ReplicaSetImage.NO_LEADER);
@@ -114,7 +117,7 @@ class ElectionRulesTest {
   }
 
   @Test
-  void uncleanElectionByHandDetachesThePartitionAndLeavesOthersAlone() {
+  void manualUncleanElectionDetachesOnlyRequestedPartition() {
     MetadataFixture group = twoTopics();
     assertThat(electOne(group, true, LOSSY)).isEqualTo(Errors.ELECTION_NOT_NEEDED);
     loseLeader(group);
@@ -155,7 +158,7 @@ class ElectionRulesTest {
   }
 
   @Test
-  void topicThatAcceptsTheLossIsServedWithTheCommitThatFencesItsLastReplica() {
+  void uncleanElectionHappensInCommitThatFencesLastReplica() {
     MetadataFixture group = twoTopics();
     preferUncleanFor(group, "lossy");
     loseLeader(group);
@@ -165,7 +168,7 @@ class ElectionRulesTest {
   }
 
   @Test
-  void topicThatBeginsToAcceptTheLossIsServedAtOnce() {
+  void enablingUncleanElectionElectsLeaderImmediately() {
     MetadataFixture group = twoTopics();
     loseLeader(group);
     preferUncleanFor(group, "lossy");
@@ -173,7 +176,7 @@ class ElectionRulesTest {
   }
 
   @Test
-  void whereEveryTopicAcceptsTheLossTheSetStaysWhole() {
+  void setIsNotSplitIfAllTopicsAllowUncleanElection() {
     MetadataFixture group = twoTopics();
     group.alter(
         MetadataFixture.nodeResource(""),

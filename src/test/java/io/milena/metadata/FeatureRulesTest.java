@@ -39,7 +39,7 @@ class FeatureRulesTest {
   }
 
   @Test
-  void levelsChangeOnlyInTheDirectionThatIsMeant() {
+  void levelsChangeOnlyInRequestedDirection() {
     MetadataFixture group = MetadataFixture.withNodes(1);
     assertThat(levelOfElr(group)).isEqualTo(1);
     assertThat(update(group, upgrade(ELR, 1)).getFirst().error()).isEqualTo(Errors.NONE);
@@ -56,7 +56,7 @@ class FeatureRulesTest {
   }
 
   @Test
-  void unknownFeaturesAndLevelsAreRefusedAndNothingIsChanged() {
+  void rejectsUnknownFeaturesAndLevelsWithoutChanges() {
     MetadataFixture group = MetadataFixture.withNodes(1);
     List<ItemResult<String>> results =
         update(
@@ -72,9 +72,12 @@ class FeatureRulesTest {
     assertThat(group.lastRecords()).isEmpty();
   }
 
-  /** A rolling upgrade: nodes of both releases, and what is new waits for the last of them. */
+  /**
+   * During a rolling upgrade, a new feature level becomes available only after the last node is
+   * upgraded.
+   */
   @Test
-  void levelIsRaisedOnceEveryNodeKnowsIt() {
+  void levelIsRaisedOnceEveryNodeSupportsIt() {
     MetadataFixture group = MetadataFixture.withNodes(1);
     assertThat(group.submit(ofRelease(1, 0)).error()).isEqualTo(Errors.UNSUPPORTED_VERSION);
     assertThat(group.submit(ofRelease(1, 0)).message())
@@ -90,7 +93,10 @@ class FeatureRulesTest {
     assertThat(update(group, upgrade(ELR, 1)).getFirst().error()).isEqualTo(Errors.NONE);
   }
 
-  /** A node whose release knows the eligible replicas up to a level. */
+  /**
+   * Returns the registration of a node that supports the eligible replicas feature up to the given
+   * level.
+   */
   private static MetadataCommand.RegisterNode ofRelease(int nodeId, int levelOfElr) {
     MetadataCommand.RegisterNode newest =
         MetadataFixture.registration(nodeId, new Uuid(8, levelOfElr), Optional.empty());
@@ -111,9 +117,9 @@ class FeatureRulesTest {
         null);
   }
 
-  /** It would not read what the others write. */
+  /** Such a node could not read the records that the other nodes write. */
   @Test
-  void nodeThatSaysNothingOfItsReleaseIsRefusedByName() {
+  void rejectsNodeThatReportsNoSupportedFeatures() {
     MetadataFixture group = MetadataFixture.withNodes(1);
     MetadataCommand.RegisterNode newest = ofRelease(1, 1);
     MetadataReply.NodeRegistered refused =
@@ -151,7 +157,7 @@ class FeatureRulesTest {
   }
 
   @Test
-  void switchedOffOnlyTheLastInSyncReplicaRemainsEligible() {
+  void onlyLastInSyncReplicaRemainsEligibleWhenFeatureIsDisabled() {
     MetadataFixture group = MetadataFixture.withNodes(3, Map.of("min.insync.replicas", "2"));
     group.create(MetadataFixture.topic("t", Map.of(0, List.of(0, 1, 2))));
     group.fence(2);

@@ -21,7 +21,7 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 
-/** What a node's heap would not hold is not made there. */
+/** Tests that replicas are not placed on a node whose heap cannot hold them. */
 class HeapRoomTest {
 
   private static final long SMALL_HEAP = 26 << 20;
@@ -37,13 +37,13 @@ class HeapRoomTest {
   }
 
   @Test
-  void aDefaultNodeHasRoomForAHundredThousandPartitions() {
+  void defaultNodeHasCapacityForHundredThousandPartitions() {
     long asTheJvmSaysWith512MiB = 518_979_584;
     assertThat(ReplicaRoom.capacityOf(asTheJvmSaysWith512MiB)).isGreaterThan(100_000);
   }
 
   @Test
-  void partitionsBeyondTheRoomAreRefusedWithTheRemedy() {
+  void rejectsPartitionsBeyondCapacityWithRemedy() {
     MetadataFixture group = nodesWithHeaps(SMALL_HEAP);
     assertThat(group.create(topic("most", ROOM - 1, 1)).error()).isEqualTo(Errors.NONE);
 
@@ -68,7 +68,7 @@ class HeapRoomTest {
   }
 
   @Test
-  void theClustersOwnTopicsAreMadeAllTheSame() {
+  void createsInternalTopicsRegardlessOfCapacity() {
     MetadataFixture group = nodesWithHeaps(SMALL_HEAP);
     group.create(topic("all", ROOM, 1));
     NewTopic own = new NewTopic("__consumer_offsets", 50, 1, Map.of(), Map.of(), true);
@@ -76,7 +76,7 @@ class HeapRoomTest {
   }
 
   @Test
-  void nodesWithoutRoomAreLeftOutWhereOthersHaveSome() {
+  void skipsFullNodesIfOthersHaveCapacity() {
     MetadataFixture group = nodesWithHeaps(LARGE_HEAP, SMALL_HEAP, LARGE_HEAP);
     assertThat(group.create(topic("spread", 3 * ROOM + 3, 1)).error()).isEqualTo(Errors.NONE);
     assertThat(group.setOf("spread", 1).replicas()).containsExactly(2);
@@ -85,7 +85,7 @@ class HeapRoomTest {
   }
 
   @Test
-  void partitionsAreNotMovedToANodeWithoutRoom() {
+  void doesNotReassignPartitionsToFullNode() {
     MetadataFixture group = nodesWithHeaps(LARGE_HEAP, SMALL_HEAP);
     group.create(topic("there", Map.of(0, List.of(0))));
     Map<Integer, List<Integer>> full = new java.util.HashMap<>();
@@ -103,9 +103,12 @@ class HeapRoomTest {
         .isEqualTo(Errors.POLICY_VIOLATION);
   }
 
-  /** Else the node that decides would know what it cannot write for the others. */
+  /**
+   * Otherwise the quorum leader would decide based on state that it cannot replicate to the other
+   * nodes.
+   */
   @Test
-  void heapsCountOnceTheClusterWritesThem() {
+  void heapSizesApplyOnlyOnceMetadataVersionStoresThem() {
     MetadataImage before =
         MetadataReplay.replay(
             MetadataFixture.withNodes(1).image(),

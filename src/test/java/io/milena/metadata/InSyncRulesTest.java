@@ -67,14 +67,14 @@ class InSyncRulesTest {
   }
 
   @Test
-  void whatIsSoAlreadyChangesNothing() {
+  void proposingCurrentIsrChangesNothing() {
     MetadataFixture group = group(1);
     assertAccepted(group, change(group, 2, 1, 0));
     assertThat(group.lastRecords()).isEmpty();
   }
 
   @Test
-  void belowTheMinimumThoseThatLeaveRemainEligibleUntilItIsReached() {
+  void replicasLeavingBelowMinIsrRemainEligibleUntilItIsRestored() {
     MetadataFixture group = group(2);
     assertAccepted(group, change(group, 0, 1));
     assertThat(group.setOf("t", 0).elr()).isEmpty();
@@ -85,7 +85,7 @@ class InSyncRulesTest {
   }
 
   @Test
-  void aMinimumAboveTheReplicasMeansAllOfThem() {
+  void minIsrIsCappedAtReplicaCount() {
     MetadataFixture group = group(3);
     assertAccepted(group, change(group, 0, 1));
     assertThat(group.setOf("t", 0).elr()).containsExactly(2);
@@ -98,7 +98,7 @@ class InSyncRulesTest {
   }
 
   @Test
-  void whatWasProposedBeforeAnotherChangeIsRefused() {
+  void rejectsStaleProposal() {
     MetadataFixture group = group(1);
     ChangeInSyncReplicas late = change(group, 0, 2);
     assertAccepted(group, change(group, 0, 1));
@@ -106,7 +106,7 @@ class InSyncRulesTest {
   }
 
   @Test
-  void aLeaderOfThePastIsRefused() {
+  void rejectsFormerLeader() {
     MetadataFixture group = group(1);
     ChangeInSyncReplicas late = change(group, 0, 1);
     group.submit(
@@ -126,7 +126,7 @@ class InSyncRulesTest {
   }
 
   @Test
-  void aLeaderInAnotherLifeIsRefused() {
+  void rejectsLeaderWithStaleNodeEpoch() {
     MetadataFixture group = group(1);
     ChangeInSyncReplicas now = change(group, 0, 1);
     assertRefused(
@@ -141,7 +141,7 @@ class InSyncRulesTest {
   }
 
   @Test
-  void aReplicaInALifeThatIsOverIsRefused() {
+  void rejectsReplicaWithStaleNodeEpoch() {
     MetadataFixture group = group(1);
     long lifeThatJoined = epoch(group, 2);
     group.fence(2);
@@ -165,7 +165,7 @@ class InSyncRulesTest {
   }
 
   @Test
-  void anIsrWithoutItsLeaderOrBeyondTheReplicasIsRefused() {
+  void rejectsIsrWithoutLeaderOrWithNonReplica() {
     MetadataFixture group = group(1);
     group.start(3, Optional.empty());
     assertRefused(group, change(group, 1, 2), Errors.INVALID_REQUEST);
@@ -175,7 +175,7 @@ class InSyncRulesTest {
   }
 
   @Test
-  void aReassignmentEndsOnceWhatItAddsIsInSync() {
+  void reassignmentCompletesOnceAddedReplicasAreInSync() {
     MetadataFixture group = group(1);
     group.start(3, Optional.empty());
     group.submit(
@@ -191,7 +191,7 @@ class InSyncRulesTest {
   }
 
   @Test
-  void partitionsThatAreAddedMakeProposalsForFewerOutOfDate() {
+  void addingPartitionsInvalidatesEarlierProposals() {
     MetadataFixture group = group(1);
     group.fence(2);
     group.start(2, Optional.empty());

@@ -52,7 +52,7 @@ class LeadershipRulesTest {
   }
 
   @Test
-  void claimOfTheLeaderChangesNothingWhateverEpochItKnows() {
+  void claimByCurrentLeaderChangesNothingRegardlessOfEpoch() {
     MetadataFixture group = threeReplicas();
     assertThat(claim(group, 0, 0)).isEqualTo(new LeadershipDecided(Errors.NONE, "", 0, 0));
     assertThat(group.lastRecords()).isEmpty();
@@ -73,14 +73,14 @@ class LeadershipRulesTest {
   }
 
   @Test
-  void claimOfAFencedNodeIsRefused() {
+  void rejectsClaimFromFencedNode() {
     MetadataFixture group = threeReplicas();
     group.fence(1);
     assertRefused(group, claim(group, 1, 0), Errors.BROKER_NOT_AVAILABLE);
   }
 
   @Test
-  void claimOfAReplicaThatIsBackButNotInSyncIsRefused() {
+  void rejectsClaimFromRestartedReplicaOutsideIsr() {
     MetadataFixture group = threeReplicas();
     group.fence(1);
     group.unfence(1);
@@ -89,14 +89,14 @@ class LeadershipRulesTest {
   }
 
   @Test
-  void claimOfANodeOutsideTheSetIsRefused() {
+  void rejectsClaimFromNodeOutsideSet() {
     MetadataFixture group = MetadataFixture.withNodes(2);
     group.create(MetadataFixture.topic("t", Map.of(0, List.of(0))));
     assertRefused(group, claim(group, 1, 0), Errors.INELIGIBLE_REPLICA);
   }
 
   @Test
-  void claimOfAnEarlierLifeOrAnUnknownNodeOrSetIsRefused() {
+  void rejectsClaimFromPreviousIncarnationOrForUnknownNodeOrSet() {
     MetadataFixture group = threeReplicas();
     int set = group.setOf("t", 0).id();
     long epoch = nodeEpoch(group, 1);
@@ -133,7 +133,7 @@ class LeadershipRulesTest {
   }
 
   @Test
-  void resigningTwiceIsResigningOnce() {
+  void resigningIsIdempotent() {
     MetadataFixture group = threeReplicas();
     resign(group, 0, 0);
     assertThat(resign(group, 0, 0)).isEqualTo(new LeadershipDecided(Errors.NONE, "", 1, 1));
@@ -160,7 +160,7 @@ class LeadershipRulesTest {
   }
 
   @Test
-  void anEarlierLifeCannotResign() {
+  void previousIncarnationCannotResign() {
     MetadataFixture group = threeReplicas();
     int set = group.setOf("t", 0).id();
     assertRefused(

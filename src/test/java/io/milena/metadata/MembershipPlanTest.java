@@ -31,14 +31,14 @@ class MembershipPlanTest {
   }
 
   @Test
-  void registeredNodesFollowOneAfterTheOther() {
+  void addsRegisteredNodesOneAtATime() {
     MetadataImage image = MetadataFixture.withNodes(3).image();
     assertThat(next(image, of(Set.of(0)))).contains(new AddLearner(1));
     assertThat(next(image, of(Set.of(0), 1))).contains(new AddLearner(2));
   }
 
   @Test
-  void secondVoterComesOnlyWithAThird() {
+  void addsSecondVoterOnlyIfThirdIsAvailable() {
     MetadataImage two = MetadataFixture.withNodes(2).image();
     assertThat(next(two, of(Set.of(0), 1), 0, 1)).isEmpty();
     MetadataImage three = MetadataFixture.withNodes(3).image();
@@ -70,7 +70,7 @@ class MembershipPlanTest {
   }
 
   @Test
-  void memberThatIsNotRegisteredAnyMoreGoesButNeverTheLeaderItself() {
+  void removesUnregisteredMemberButNeverLeader() {
     MetadataImage image = MetadataFixture.withNodes(2).image();
     assertThat(next(image, of(Set.of(0, 7), 1))).contains(new MembershipChange.Remove(7));
     assertThat(next(MetadataImage.EMPTY, of(Set.of(0)))).isEmpty();
@@ -105,7 +105,7 @@ class MembershipPlanTest {
   }
 
   @Test
-  void voterThatWouldBeMadeOneAgainIsNotRemovedUnlessItIsNotRunning() {
+  void voterThatWouldBePromotedAgainIsRemovedOnlyIfStopped() {
     MetadataFixture group = MetadataFixture.withNodes(3);
     Membership now = of(Set.of(0, 1, 2));
     assertThat(errorOf(requested(group.image(), now, 2, false))).isEqualTo(Errors.INVALID_REQUEST);

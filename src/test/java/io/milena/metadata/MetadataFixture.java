@@ -20,7 +20,9 @@ import java.util.Optional;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigResource;
 
-/** A metadata group of one without Raft: what is decided is applied at once, and checked. */
+/**
+ * A single-member metadata quorum without Raft. Each decision is applied and checked immediately.
+ */
 public final class MetadataFixture {
 
   static final Uuid CLUSTER = new Uuid(7, 7);
@@ -37,17 +39,17 @@ public final class MetadataFixture {
     return this;
   }
 
-  /** What the sets cost their leaders. */
+  /** Sets the load that each replica set puts on its leader. */
   void load(Map<Integer, Long> newLoadBySet) {
     loadBySet = newLoadBySet;
   }
 
-  /** Nodes 0 to count - 1, registered and unfenced. */
+  /** Returns a fixture with nodes 0 to count - 1 registered and unfenced. */
   public static MetadataFixture withNodes(int count) {
     return withNodes(count, Map.of());
   }
 
-  /** The same, with what is in the nodes' files. */
+  /** Returns a fixture with unfenced nodes that have the given static configuration. */
   public static MetadataFixture withNodes(int count, Map<String, String> nodeConfig) {
     MetadataFixture fixture = new MetadataFixture().withNodeConfig(nodeConfig);
     for (int id = 0; id < count; id++) {
@@ -69,7 +71,7 @@ public final class MetadataFixture {
     return apply(MetadataCore.decide(image, command, context));
   }
 
-  /** Live replicas of a set have caught up. */
+  /** Simulates the given live replicas of a set catching up with the leader. */
   public void catchUp(ReplicaSetImage set, Integer... nodes) {
     Draft draft = new Draft(image);
     List<Integer> isr = new ArrayList<>(set.isr());
@@ -158,7 +160,7 @@ public final class MetadataFixture {
         .nodeEpoch();
   }
 
-  /** A node whose machine crashed is there again, fenced. */
+  /** Registers a node again after a machine crash. The node remains fenced. */
   void registerAfterCrash(int id) {
     register(id, Optional.empty(), true);
   }
@@ -168,7 +170,7 @@ public final class MetadataFixture {
     submit(new MetadataCommand.UnfenceNode(id, nodeEpoch));
   }
 
-  /** A node that is ready to serve, and says how large its heap may become. */
+  /** Starts a node that is ready to serve and reports the given maximum heap size. */
   void startWithHeap(int id, long heapBytes) {
     MetadataCommand.RegisterNode command =
         withHeap(registration(id, new Uuid(5, id), Optional.empty()), heapBytes);

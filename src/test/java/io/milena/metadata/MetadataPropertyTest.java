@@ -29,8 +29,8 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.junit.jupiter.api.Test;
 
 /**
- * Random commands: after each the fixture checks every invariant and that nothing goes backwards,
- * and this test that a snapshot gives the image back.
+ * Applies random commands. After each one, the fixture checks all invariants and that no state
+ * regresses, and this test checks that a snapshot restores the same image.
  */
 class MetadataPropertyTest {
 
@@ -75,7 +75,7 @@ class MetadataPropertyTest {
     }
   }
 
-  /** What the delta does not name did not change. */
+  /** Checks that everything the delta does not list is unchanged. */
   private static void checkDelta(MetadataImage before, MetadataReplay.Applied applied) {
     MetadataImage after = applied.image();
     MetadataDelta delta = applied.delta();
@@ -162,7 +162,7 @@ class MetadataPropertyTest {
         : new MetadataCommand.ReportUsable(node, epoch(group, node), offline);
   }
 
-  /** As a leader would propose it, but for what is drawn wrong now and then. */
+  /** Returns an ISR change as a leader would propose it, occasionally with invalid values. */
   private static MetadataCommand<?> changeIsr(Random random, MetadataFixture group) {
     int setId = random.nextInt(Math.max(1, group.image().next().replicaSetId()));
     ReplicaSetImage set = group.image().replicaSets().get(setId);
@@ -184,7 +184,9 @@ class MetadataPropertyTest {
         isr);
   }
 
-  /** As the planner would ask for it, but for what is drawn wrong now and then. */
+  /**
+   * Returns a leader placement as the planner would request it, occasionally with invalid values.
+   */
   private static MetadataCommand<?> placeLeader(Random random, MetadataFixture group) {
     int setId = random.nextInt(Math.max(1, group.image().next().replicaSetId()));
     ReplicaSetImage set = group.image().replicaSets().get(setId);
@@ -215,7 +217,7 @@ class MetadataPropertyTest {
     return new MetadataCommand.AlterReassignments(partitions, random.nextInt(3) > 0);
   }
 
-  /** Live replicas of some set have caught up; false if none lacked anything. */
+  /** Lets the live replicas of some set catch up. Returns false if no replica was lagging. */
   private static boolean catchUp(Random random, MetadataFixture group) {
     List<ReplicaSetImage> sets =
         group.image().replicaSets().values().stream()

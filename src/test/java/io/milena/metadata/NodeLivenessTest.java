@@ -28,7 +28,10 @@ class NodeLivenessTest {
     return liveness.verdicts(group.image()).stream().map(NodeLiveness.Verdict::command).toList();
   }
 
-  /** So many ticks at the pace they should have, in each of which these nodes are heard of. */
+  /**
+   * Runs the given number of ticks at the normal rate, with a heartbeat from the given nodes in
+   * each.
+   */
   private void ticks(int count, int... heard) {
     for (int i = 0; i < count; i++) {
       liveness.pass(INTERVAL);
@@ -48,7 +51,7 @@ class NodeLivenessTest {
   }
 
   @Test
-  void nodeThatStartedBeforeThisOneIsGivenNoMoreTime() {
+  void nodeStartedBeforeThisOneGetsNoGracePeriod() {
     liveness.see(group.image());
     ticks(1, 1, 2);
     ticks(25, 1);
@@ -56,7 +59,7 @@ class NodeLivenessTest {
   }
 
   @Test
-  void nodeThatIsNotHeardOfIsFencedAfterTheTimeoutAndNotBefore() {
+  void fencesNodeWithoutHeartbeatsOnlyAfterTimeout() {
     ticks(1, 1, 2);
     assertThat(verdicts()).isEmpty();
     ticks(24, 1);
@@ -66,7 +69,7 @@ class NodeLivenessTest {
   }
 
   @Test
-  void nodeThatHasJustStartedIsGivenMoreTime() {
+  void recentlyStartedNodeGetsGracePeriod() {
     restart(1, 2);
     ticks(1, 1, 2);
     ticks(72, 1);
@@ -82,7 +85,7 @@ class NodeLivenessTest {
   }
 
   @Test
-  void nodeThatWasSeenAtWorkIsGivenMoreTimeButNotForEver() {
+  void activeNodeGetsLimitedGracePeriod() {
     ticks(1, 1, 2);
     for (int tick = 0; tick < 72; tick++) {
       ticks(1, 1);
@@ -95,7 +98,7 @@ class NodeLivenessTest {
   }
 
   @Test
-  void nodeThatStandsStillIsFencedAsSoonThoughItWasSeenAtWork() {
+  void stalledNodeGetsNoGracePeriodDespiteEarlierActivity() {
     ticks(1, 1, 2);
     ticks(8, 1);
     liveness.saw(2);
@@ -106,7 +109,7 @@ class NodeLivenessTest {
   }
 
   @Test
-  void lastLeaderIsGivenNoMoreTimeHoweverYoung() {
+  void previousLeaderGetsNoGracePeriodEvenIfRecentlyStarted() {
     restart(2);
     ticks(1, 1, 2);
     ticks(25);
@@ -121,7 +124,7 @@ class NodeLivenessTest {
   }
 
   @Test
-  void verdictIsRepeatedOnlyAfterAWhile() {
+  void fencingDecisionIsRepeatedOnlyAfterDelay() {
     ticks(1, 1, 2);
     ticks(30, 1);
     assertThat(verdicts()).containsExactly(fence(2));
@@ -134,7 +137,7 @@ class NodeLivenessTest {
   }
 
   @Test
-  void nodeThatIsGoneForCertainIsFencedAtOnceAndItsNextLifeIsNot() {
+  void fencesCrashedNodeImmediatelyButNotItsNextIncarnation() {
     ticks(1, 1, 2);
     long before = epoch(2);
     liveness.gone(2, before);
@@ -147,7 +150,7 @@ class NodeLivenessTest {
   }
 
   @Test
-  void newLeaderGivesEverybodyTimeButTheLastLeader() {
+  void newLeaderGrantsGracePeriodToAllButPreviousLeader() {
     ticks(1, 1, 2);
     ticks(20);
     liveness.lead(1);
@@ -159,7 +162,7 @@ class NodeLivenessTest {
   }
 
   @Test
-  void withoutATimeoutNobodyIsSilent() {
+  void noNodeIsFencedWithoutTimeout() {
     NodeLiveness patient = new NodeLiveness(0, 0);
     patient.pass(1_000 * SILENCE);
     assertThat(patient.verdicts(group.image())).isEmpty();

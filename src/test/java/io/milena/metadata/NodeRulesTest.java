@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 class NodeRulesTest {
 
   @Test
-  void firstRegistrationNamesTheClusterAndIsFenced() {
+  void firstRegistrationSetsClusterIdAndIsFenced() {
     MetadataFixture group = new MetadataFixture();
     long epoch = group.register(0, Optional.of("rack-a"));
     NodeImage node = group.image().nodes().get(0);
@@ -32,9 +32,12 @@ class NodeRulesTest {
     assertThat(node.rack()).contains("rack-a");
   }
 
-  /** The rules go by what the leader goes by: else it commits what an eligible replica lacks. */
+  /**
+   * The rules and the partition leader must use the same minimum. Otherwise the leader could commit
+   * records that an eligible replica does not have.
+   */
   @Test
-  void nodesWithAnotherFileGoByTheClustersMinimumOfInSyncReplicas() {
+  void clusterMinIsrOverridesStaticNodeConfig() {
     Map<String, String> one = Map.of("node.id", "0", "min.insync.replicas", "2");
     Map<String, String> other = Map.of("node.id", "1", "min.insync.replicas", "1");
     MetadataFixture group = new MetadataFixture().withNodeConfig(one);
@@ -60,7 +63,7 @@ class NodeRulesTest {
   }
 
   @Test
-  void aNodeThatJoinedLaterGivesNewTopicsAsManyReplicasAsTheOthersWould() {
+  void nodeThatJoinedLaterUsesClusterReplicationFactor() {
     MetadataFixture group =
         new MetadataFixture().withNodeConfig(Map.of("default.replication.factor", "2"));
     group.start(0, Optional.empty());
@@ -86,7 +89,7 @@ class NodeRulesTest {
   }
 
   @Test
-  void nodeOfAnotherClusterIsRefused() {
+  void rejectsNodeOfAnotherCluster() {
     MetadataFixture group = MetadataFixture.withNodes(1);
     MetadataReply.NodeRegistered reply =
         group.submit(registration(1, new Uuid(8, 8), new Uuid(3, 1)));
@@ -96,7 +99,7 @@ class NodeRulesTest {
   }
 
   @Test
-  void idOfAnotherDirectoryIsRefusedWhetherItsNodeRunsOrNot() {
+  void rejectsNodeIdOfAnotherDirectoryEvenIfThatNodeIsStopped() {
     MetadataFixture group = MetadataFixture.withNodes(2);
     var command = registration(1, MetadataFixture.CLUSTER, new Uuid(66, 66));
     assertThat(group.submit(command).error()).isEqualTo(Errors.DUPLICATE_BROKER_REGISTRATION);
@@ -149,7 +152,7 @@ class NodeRulesTest {
   }
 
   @Test
-  void registrationWithoutListenerOrWithANegativeIdIsRefused() {
+  void rejectsRegistrationWithoutListenerOrWithNegativeId() {
     MetadataFixture group = new MetadataFixture();
     var noListener =
         new MetadataCommand.RegisterNode(
@@ -186,7 +189,7 @@ class NodeRulesTest {
   }
 
   @Test
-  void unknownNodeIsRefused() {
+  void rejectsUnknownNode() {
     MetadataFixture group = MetadataFixture.withNodes(1);
     assertThat(group.submit(new MetadataCommand.FenceNode(5, 0)).error())
         .isEqualTo(Errors.BROKER_ID_NOT_REGISTERED);
@@ -248,7 +251,7 @@ class NodeRulesTest {
   }
 
   @Test
-  void belowMinIsrWhoLeavesStaysEligibleAndMayLead() {
+  void replicaLeavingBelowMinIsrStaysEligibleAndMayLead() {
     MetadataFixture group = MetadataFixture.withNodes(3, Map.of("min.insync.replicas", "2"));
     group.create(MetadataFixture.topic("t", Map.of(0, List.of(0, 1, 2))));
     group.fence(2);
@@ -267,7 +270,7 @@ class NodeRulesTest {
   }
 
   @Test
-  void loweringMinIsrEndsTheEligibilityOfThoseLeftBehind() {
+  void loweringMinIsrClearsEligibleReplicas() {
     MetadataFixture group = MetadataFixture.withNodes(2, Map.of("min.insync.replicas", "2"));
     group.create(MetadataFixture.topic("t", Map.of(0, List.of(0, 1))));
     group.fence(1);
@@ -315,7 +318,7 @@ class NodeRulesTest {
   }
 
   @Test
-  void nodeThatBeginsToStopHandsOverWhatOthersCanLeadAndKeepsTheRest() {
+  void stoppingNodeHandsOverOnlySetsThatOthersCanLead() {
     MetadataFixture group = MetadataFixture.withNodes(3);
     group.create(MetadataFixture.topic("t", Map.of(0, List.of(0, 1), 1, List.of(1, 0))));
     group.create(MetadataFixture.topic("alone", Map.of(0, List.of(0))));
@@ -336,7 +339,7 @@ class NodeRulesTest {
   }
 
   @Test
-  void nodeThatStopsGoesOnLeadingWhereTheOneThatComesBackIsNotInSync() {
+  void stoppingNodeKeepsLeadingIfRestartedReplicaIsNotInSync() {
     MetadataFixture group = MetadataFixture.withNodes(2);
     group.create(MetadataFixture.topic("t", Map.of(0, List.of(0, 1))));
     group.fence(1);
@@ -347,7 +350,7 @@ class NodeRulesTest {
   }
 
   @Test
-  void nodeWithoutSpaceLeavesWhereEnoughOthersRemain() {
+  void nodeWithFullDiskLeavesIsrIfEnoughReplicasRemain() {
     MetadataFixture group = MetadataFixture.withNodes(3, Map.of("min.insync.replicas", "2"));
     group.create(MetadataFixture.topic("t", Map.of(0, List.of(0, 1, 2), 1, List.of(1, 0, 2))));
     group.create(MetadataFixture.topic("two", Map.of(0, List.of(0, 1))));
@@ -368,7 +371,7 @@ class NodeRulesTest {
   }
 
   @Test
-  void nodeWithoutSpaceStaysWhereNobodyElseIsLive() {
+  void nodeWithFullDiskStaysIfNoOtherReplicaIsLive() {
     MetadataFixture group = twoReplicas(Map.of("min.insync.replicas", "1"));
     group.fence(1);
     group.submit(new MetadataCommand.LeaveInSync(0, group.image().nodes().get(0).nodeEpoch()));
@@ -383,7 +386,7 @@ class NodeRulesTest {
   }
 
   @Test
-  void aKilledProcessComesBackEligibleAndACrashedMachineDoesNot() {
+  void replicaStaysEligibleAfterProcessKillButNotAfterMachineCrash() {
     MetadataFixture group = twoReplicas(Map.of("min.insync.replicas", "2"));
     group.fence(1);
     group.register(1, Optional.empty());
@@ -397,7 +400,7 @@ class NodeRulesTest {
   }
 
   @Test
-  void aMachineThatCrashedAndWasNotMissedLeavesTheIsr() {
+  void undetectedMachineCrashRemovesReplicaFromIsr() {
     MetadataFixture group = twoReplicas(Map.of("min.insync.replicas", "2"));
     group.registerAfterCrash(0);
     ReplicaSetImage set = group.setOf("t", 0);
@@ -407,7 +410,7 @@ class NodeRulesTest {
   }
 
   @Test
-  void whereEveryMachineCrashedTheLastOneThatHadEverythingLeads() {
+  void lastCompleteReplicaLeadsAfterAllMachinesCrash() {
     MetadataFixture group = twoReplicas(Map.of("min.insync.replicas", "2"));
     group.fence(0);
     group.fence(1);
@@ -427,7 +430,7 @@ class NodeRulesTest {
   }
 
   @Test
-  void whatIsOnDiskBeforeItIsAcknowledgedSurvivesTheMachine() {
+  void fsyncDurabilitySurvivesMachineCrash() {
     MetadataFixture group =
         twoReplicas(Map.of("min.insync.replicas", "2", "log.durability", "fsync"));
     group.fence(1);
@@ -441,9 +444,11 @@ class NodeRulesTest {
     assertThat(group.setOf("t", 0).elr()).as("it may lack records of u").isEmpty();
   }
 
-  /** The nodes' files differ, if only while the setting is changed on one after the other. */
+  /**
+   * The static configurations of nodes can differ, at least during a rolling change of the setting.
+   */
   @Test
-  void whatIsOnDiskIsAsTheNodeThatCrashedWasSet() {
+  void durabilityFollowsConfigOfCrashedNode() {
     MetadataFixture group = twoReplicas(Map.of("min.insync.replicas", "2"));
     group.withNodeConfig(Map.of("min.insync.replicas", "2", "log.durability", "fsync"));
     group.fence(1);
@@ -452,7 +457,7 @@ class NodeRulesTest {
   }
 
   @Test
-  void durabilityIsNotPromisedForTheTimeBeforeItWasSet() {
+  void durabilityDoesNotApplyRetroactively() {
     MetadataFixture group = twoReplicas(Map.of("min.insync.replicas", "2"));
     group.fence(1);
     var refused = group.alter(nodeResource(""), set("log.durability", "fsync"));
@@ -467,7 +472,7 @@ class NodeRulesTest {
   }
 
   @Test
-  void aNodeThatWasForgottenBeginsWithNothing() {
+  void unregisteredNodeRejoinsAsEmpty() {
     MetadataFixture group = twoReplicas(Map.of("min.insync.replicas", "2"));
     group.fence(0);
     group.fence(1);
@@ -478,9 +483,9 @@ class NodeRulesTest {
     assertThat(set.leader()).isEqualTo(ReplicaSetImage.NO_LEADER);
   }
 
-  /** All nodes of a copied cluster ask for it. */
+  /** Every node of a copied cluster requests the new cluster ID. */
   @Test
-  void aCopyOfTheClusterGetsAnIdOfItsOwnOnce() {
+  void copiedClusterGetsNewIdOnlyOnce() {
     MetadataFixture group = new MetadataFixture();
     group.register(0, Optional.empty());
     Uuid copy = new Uuid(7, 7);

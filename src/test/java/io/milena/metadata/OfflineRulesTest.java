@@ -13,7 +13,7 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 
-/** Dead disks: KIP-112, for replica sets. */
+/** Tests disk failure handling (KIP-112) for replica sets. */
 class OfflineRulesTest {
 
   /** Topic {@code t}, all its partitions in one set, led by node 0. */
@@ -59,7 +59,7 @@ class OfflineRulesTest {
   }
 
   @Test
-  void othersLeadWhatIsOnTheDeadDiskAndTheNodeTheRest() {
+  void onlyPartitionsOnFailedDiskChangeLeader() {
     MetadataFixture group = group(4, 0, 1, 2);
     ReplicaSetImage before = group.setOf("t", 0);
     assertThat(report(group, 0, 1, 3, 99).error()).isEqualTo(Errors.NONE);
@@ -75,7 +75,7 @@ class OfflineRulesTest {
   }
 
   @Test
-  void aNodeThatBeganAnewCatchesUpAndItsPartitionsComeBack() {
+  void restartedNodeCatchesUpAndItsPartitionsReturn() {
     MetadataFixture group = group(4, 0, 1, 2);
     report(group, 0, 1, 3);
     assertThat(group.setOf("t", 1).detached()).isTrue();
@@ -103,7 +103,7 @@ class OfflineRulesTest {
   }
 
   @Test
-  void aReplicaThatIsOfflineIsNeverChosen() {
+  void offlineReplicaIsNeverElected() {
     MetadataFixture group = group(1, 0, 1);
     report(group, 0, 0);
     ReplicaSetImage offline = group.setOf("t", 0);
@@ -129,7 +129,7 @@ class OfflineRulesTest {
   }
 
   @Test
-  void whatWasSaidBeforeAndWhatAnEarlierLifeSaysChangesNothing() {
+  void ignoresRepeatedReportsAndReportsFromPreviousIncarnation() {
     MetadataFixture group = group(2, 0, 1);
     report(group, 0, 1);
     report(group, 0, 1);
@@ -148,7 +148,7 @@ class OfflineRulesTest {
   }
 
   @Test
-  void aSecondDiskThatDiesDetachesItsPartitionsToo() {
+  void secondDiskFailureAlsoDetachesItsPartitions() {
     MetadataFixture group = group(3, 0, 1, 2);
     report(group, 0, 0);
     report(group, 1, 0, 1);
@@ -178,9 +178,12 @@ class OfflineRulesTest {
     assertThat(group.lastRecords()).as("nothing is offline any more").isEmpty();
   }
 
-  /** Two of three are below the minimum, so that who leaves has what is committed. */
+  /**
+   * Two of three replicas are below the minimum ISR, so a replica that leaves has all committed
+   * records.
+   */
   @Test
-  void aReplicaThatLostRecordsIsEligibleOnlyWhereNobodyElseIs() {
+  void replicaThatLostRecordsIsEligibleOnlyAsLastResort() {
     MetadataFixture group = group(1, 0, 1);
     group.submit(
         new MetadataCommand.AlterConfigs(

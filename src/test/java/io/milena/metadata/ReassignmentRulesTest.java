@@ -14,7 +14,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 
-/** KIP-455. */
+/** Tests partition reassignment (KIP-455). */
 class ReassignmentRulesTest {
 
   /** Topic {@code t}: partitions 0 and 1 on the nodes 0, 1 and 2, partition 2 on 3, 4 and 5. */
@@ -84,9 +84,9 @@ class ReassignmentRulesTest {
     assertThat(done.leaderEpoch()).isGreaterThan(epoch);
   }
 
-  /** They would stop for ever if the node that is added died before it had everything. */
+  /** Otherwise commits would stop indefinitely if the added node failed before catching up. */
   @Test
-  void partitionThatGetsMoreReplicasCommitsWithThoseItHadMeanwhile() {
+  void partitionCommitsWithOriginalReplicasWhileAddingMore() {
     MetadataFixture group = MetadataFixture.withNodes(3, Map.of("min.insync.replicas", "2"));
     group.create(MetadataFixture.topic("t", Map.of(0, List.of(0))));
     alter(group, to(0, 0, 1, 2));
@@ -100,7 +100,7 @@ class ReassignmentRulesTest {
   }
 
   @Test
-  void partitionThatArrivesWhereOthersAreJoinsTheirSet() {
+  void reassignedPartitionJoinsExistingSetOnTargetNodes() {
     MetadataFixture group = sixNodes();
     ReplicaSetImage home = group.setOf("t", 2);
     alter(group, to(0, 3, 4, 5));
@@ -112,7 +112,7 @@ class ReassignmentRulesTest {
   }
 
   @Test
-  void partitionWaitsDetachedForAHomeThatIsNotWhole() {
+  void partitionStaysDetachedWhileTargetSetIsUnderReplicated() {
     MetadataFixture group = sixNodes();
     group.fence(5);
     alter(group, to(0, 3, 4, 5));
@@ -127,7 +127,7 @@ class ReassignmentRulesTest {
   }
 
   @Test
-  void partitionsOfOneSetWithOneTargetTravelTogether() {
+  void partitionsWithSameSetAndTargetMoveTogether() {
     MetadataFixture group = sixNodes();
     assertDone(alter(group, to(0, 1, 2, 3), to(1, 1, 2, 3)));
     assertThat(group.setOf("t", 0)).isEqualTo(group.setOf("t", 1));
@@ -140,7 +140,7 @@ class ReassignmentRulesTest {
   }
 
   @Test
-  void newOrderNeedsNoCopyAndIsDoneAtOnce() {
+  void reorderingReplicasCompletesImmediately() {
     MetadataFixture group = sixNodes();
     assertDone(alter(group, to(0, 2, 1, 0)));
     ReplicaSetImage set = group.setOf("t", 0);
@@ -150,7 +150,7 @@ class ReassignmentRulesTest {
   }
 
   @Test
-  void fewerReplicasAreThereAtOnceWithAnotherLeaderIfTheOldOneGoes() {
+  void removingReplicasCompletesImmediatelyAndReplacesRemovedLeader() {
     MetadataFixture group = sixNodes();
     assertDone(alter(group, to(0, 2)));
     ReplicaSetImage set = group.setOf("t", 0);
@@ -160,7 +160,7 @@ class ReassignmentRulesTest {
   }
 
   @Test
-  void removalWaitsUntilWhatRemainsCanLead() {
+  void removalWaitsUntilRemainingReplicaCanLead() {
     MetadataFixture group = sixNodes();
     group.fence(2);
     assertDone(alter(group, to(0, 2)));
@@ -188,7 +188,7 @@ class ReassignmentRulesTest {
   }
 
   @Test
-  void newTargetDropsWhatTheOldOneWasAdding() {
+  void newTargetDropsReplicasAddedByPreviousTarget() {
     MetadataFixture group = sixNodes();
     alter(group, to(0, 3, 4, 5));
     int dropped = group.setOf("t", 0).id();
@@ -201,7 +201,7 @@ class ReassignmentRulesTest {
   }
 
   @Test
-  void cancellingThatWouldLoseRecordsIsRefused() {
+  void rejectsCancellationThatWouldLoseRecords() {
     MetadataFixture group = sixNodes();
     alter(group, to(0, 3, 4, 5));
     group.catchUp(group.setOf("t", 0), 3, 4);
@@ -218,7 +218,7 @@ class ReassignmentRulesTest {
   }
 
   @Test
-  void targetsThatCannotBeAreRefused() {
+  void rejectsInvalidTargets() {
     MetadataFixture group = sixNodes();
     assertRefused(group, Errors.INVALID_REPLICA_ASSIGNMENT, "no such broker", to(0, 1, 9));
     assertRefused(group, Errors.INVALID_REPLICA_ASSIGNMENT, "more than once", to(0, 1, 1));
@@ -228,7 +228,7 @@ class ReassignmentRulesTest {
   }
 
   @Test
-  void anotherReplicationFactorIsRefusedWhereTheClientDoesNotAllowIt() {
+  void rejectsReplicationFactorChangeUnlessAllowed() {
     MetadataFixture group = sixNodes();
     ItemResult<TopicPartition> refused =
         group.submit(new AlterReassignments(List.of(to(0, 1, 2)), false)).results().getFirst();
@@ -238,7 +238,7 @@ class ReassignmentRulesTest {
   }
 
   @Test
-  void whatIsAlreadyThereIsNothingToDo() {
+  void reassigningToCurrentReplicasChangesNothing() {
     MetadataFixture group = sixNodes();
     assertDone(alter(group, to(0, 0, 1, 2)));
     assertThat(group.lastRecords()).isEmpty();

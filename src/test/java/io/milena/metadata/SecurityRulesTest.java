@@ -60,7 +60,7 @@ class SecurityRulesTest {
   }
 
   @Test
-  void eachAclIsCheckedForItselfAndThereOnce() {
+  void validatesEachAclIndependentlyAndStoresItOnce() {
     Acl good = acl(ResourceType.TOPIC, "orders", "User:ana");
     ItemResults<String> results =
         group.submit(
@@ -85,7 +85,7 @@ class SecurityRulesTest {
   }
 
   @Test
-  void everyFilterIsToldWhatItMatched() {
+  void returnsMatchesForEachFilter() {
     Acl one = acl(ResourceType.TOPIC, "orders", "User:ana");
     Acl all = acl(ResourceType.TOPIC, "*", "User:ben");
     Acl other = acl(ResourceType.TOPIC, "payments", "User:ana");
@@ -109,7 +109,7 @@ class SecurityRulesTest {
   }
 
   @Test
-  void allChangesOfAUserAreMadeOrNone() {
+  void changesToOneUserAreAtomic() {
     ItemResults<String> results =
         group.submit(
             new MetadataCommand.AlterScramCredentials(
@@ -153,7 +153,7 @@ class SecurityRulesTest {
   }
 
   @Test
-  void quotasAreOfWhatCanHaveThem() {
+  void acceptsQuotasOnlyForSupportedEntities() {
     Map<String, Optional<String>> ana = Map.of("user", Optional.of("ana"));
     Map<String, Optional<String>> address = Map.of("ip", Optional.of("10.0.0.1"));
     assertThat(quota(ana, "producer_byte_rate", 1 << 20)).isEqualTo(Errors.NONE);
@@ -179,7 +179,7 @@ class SecurityRulesTest {
   }
 
   @Test
-  void expiredTokensGoWhenAnotherIsMade() {
+  void removesExpiredTokensWhenTokenIsCreated() {
     group.submit(new MetadataCommand.CreateDelegationToken(token("a", 1, 50)));
     group.submit(new MetadataCommand.CreateDelegationToken(token("b", 1, 90)));
     group.submit(new MetadataCommand.ChangeDelegationToken("a", Optional.of(60L)));
@@ -191,7 +191,7 @@ class SecurityRulesTest {
   }
 
   @Test
-  void nobodyFillsTheMetadataWithTokens() {
+  void limitsNumberOfTokens() {
     DelegationToken large =
         new DelegationToken("large", ANA, ANA, Collections.nCopies(1_000, ANA), 1, 90, 100);
     assertThat(group.submit(new MetadataCommand.CreateDelegationToken(large)).error())

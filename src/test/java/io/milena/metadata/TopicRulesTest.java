@@ -41,7 +41,7 @@ class TopicRulesTest {
     group.create(topic("three", 3, 1));
     assertThat(group.replicasOf("three"))
         .containsExactlyInAnyOrder(List.of(0), List.of(1), List.of(2));
-    // Too little to speak of: by turns, as ever.
+    // The load is negligible, so placement is round-robin as usual.
     group.load(Map.of(on0, LoadBalance.FLOOR - 1));
     group.create(topic("idle", 1, 1));
     assertThat(group.replicasOf("idle")).containsExactly(List.of(5 % 3));
@@ -94,7 +94,7 @@ class TopicRulesTest {
 
   @ParameterizedTest
   @MethodSource("refusedTopics")
-  void refusedTopicNamesTheReasonAndChangesNothing(NewTopic topic, Errors error, String part) {
+  void rejectedTopicReportsReasonAndChangesNothing(NewTopic topic, Errors error, String part) {
     MetadataFixture group = MetadataFixture.withNodes(3);
     group.create(topic("there", 1, 1));
     group.create(topic("with.dot", 1, 1));
@@ -106,7 +106,7 @@ class TopicRulesTest {
   }
 
   @Test
-  void createdTopicIsThereWithItsConfigsAndDefaults() {
+  void createdTopicHasItsConfigsAndDefaults() {
     MetadataFixture group =
         MetadataFixture.withNodes(
             3, Map.of("num.partitions", "6", "default.replication.factor", "2"));
@@ -121,7 +121,7 @@ class TopicRulesTest {
   }
 
   @Test
-  void oneRefusalDoesNotKeepTheOthersFromBeingCreated() {
+  void rejectedTopicDoesNotPreventCreatingOthers() {
     MetadataFixture group = MetadataFixture.withNodes(1);
     var reply =
         group.submit(
@@ -136,7 +136,7 @@ class TopicRulesTest {
   }
 
   @Test
-  void namesThatCollideWithinOneRequestAreRefused() {
+  void rejectsCollidingNamesWithinOneRequest() {
     MetadataFixture group = MetadataFixture.withNodes(1);
     group.create(topic("old.one", 1, 1));
     var reply =
@@ -244,7 +244,7 @@ class TopicRulesTest {
   }
 
   @Test
-  void assignmentByHandIsKept() {
+  void keepsManualAssignment() {
     MetadataFixture group = MetadataFixture.withNodes(3);
     group.create(topic("t", Map.of(0, List.of(2, 0), 1, List.of(0, 2), 2, List.of(2, 0))));
     assertThat(group.replicasOf("t")).containsExactly(List.of(2, 0), List.of(0, 2), List.of(2, 0));
@@ -253,7 +253,7 @@ class TopicRulesTest {
   }
 
   @Test
-  void addedPartitionsGoOnWithTheRotation() {
+  void addedPartitionsContinueRotation() {
     MetadataFixture group = MetadataFixture.withNodes(3);
     group.create(topic("t", 2, 2));
     var reply = more(group, new MorePartitions("t", 6, List.of()));
@@ -289,7 +289,7 @@ class TopicRulesTest {
 
   @ParameterizedTest
   @MethodSource("refusedPartitions")
-  void refusedPartitionsNameTheReason(MorePartitions topic, Errors error, String part) {
+  void rejectedPartitionsReportReason(MorePartitions topic, Errors error, String part) {
     MetadataFixture group = MetadataFixture.withNodes(3);
     group.create(topic("t", 2, 2));
     var refused = more(group, topic);
@@ -307,7 +307,7 @@ class TopicRulesTest {
   }
 
   @Test
-  void deletedTopicTakesItsConfigsAlong() {
+  void deletingTopicDeletesItsConfigs() {
     MetadataFixture group = MetadataFixture.withNodes(1);
     var before = group.image().configs();
     Uuid id = group.create(topic("t", Map.of("retention.ms", "5"), 3)).topicId().orElseThrow();

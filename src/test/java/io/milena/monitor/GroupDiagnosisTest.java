@@ -40,7 +40,7 @@ class GroupDiagnosisTest {
   }
 
   @Test
-  void aRebalanceThatTakesLongNamesWhomItWaitsFor() {
+  void slowRebalanceReportsAwaitedMembers() {
     GroupStatus group = group(GroupState.PREPARING_REBALANCE, 1, 10, 0);
     assertThat(at(9_999, group)).isEmpty();
     assertThat(at(10_000, group))
@@ -50,7 +50,7 @@ class GroupDiagnosisTest {
   }
 
   @Test
-  void manyRebalancesAreNewsForAWhile() {
+  void frequentRebalancesAreReportedTemporarily() {
     assertThat(at(1_000, group(GroupState.STABLE, 4, 1_214, 0))).isEmpty();
     assertThat(at(1_000, group(GroupState.STABLE, 5, 1_214, 0)))
         .contains("rebalancing repeatedly", "somebody left");
@@ -58,7 +58,7 @@ class GroupDiagnosisTest {
   }
 
   @Test
-  void whoCommitsTheSameOffsetAgainAndAgainStandsStill() {
+  void repeatedCommitsOfSameOffsetCountAsStalled() {
     assertThat(at(70_000, group(GroupState.STABLE, 1, 10, 70_000))).isEmpty();
     assertThat(at(130_000, group(GroupState.STABLE, 1, 10, 130_000)))
         .contains(
@@ -69,7 +69,7 @@ class GroupDiagnosisTest {
   }
 
   @Test
-  void nobodyIsLateForARecordThatHasJustComeOrForAMarker() {
+  void newRecordOrTransactionMarkerDoesNotCountAsStall() {
     oldestMs = 99_000;
     assertThat(at(100_000, group(GroupState.STABLE, 1, 10, 0))).isEmpty();
     oldestMs = Backlog.NONE;
@@ -85,7 +85,7 @@ class GroupDiagnosisTest {
   }
 
   @Test
-  void recordsThatWereDeletedUnreadAreTold() {
+  void reportsRecordsDeletedBeforeBeingConsumed() {
     led = orders(15, 20, 20);
     assertThat(at(1_000, group(GroupState.STABLE, 1, 15, 0))).isEmpty();
     assertThat(at(1_000, group(GroupState.STABLE, 1, 14, 0)))
@@ -93,7 +93,7 @@ class GroupDiagnosisTest {
   }
 
   @Test
-  void aGroupWithoutMembersIsANoteUnlessItCommitsOrHasReadAll() {
+  void emptyGroupIsReportedUnlessItCommitsOrHasNoLag() {
     assertThat(at(2_000, group(GroupState.EMPTY, 1, 10, 0)))
         .contains("NOTE", "1,204 waiting records: somebody left.");
     assertThat(at(2_000, group(GroupState.EMPTY, 1, 10, 1_000))).isEmpty();

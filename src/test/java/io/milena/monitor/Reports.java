@@ -15,7 +15,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.utils.Utils;
 
-/** Reports of a node that leads orders-0, and nothing else. */
+/** Builds reports for a node that leads only orders-0. */
 final class Reports {
 
   static final TopicPartition ORDERS = new TopicPartition("orders", 0);
@@ -46,7 +46,10 @@ final class Reports {
     return new Survey(atMs, MetadataImage.EMPTY, Map.of(1, report(atMs, led, groups)), previous);
   }
 
-  /** In its state since time 0, with one member unless it is empty. */
+  /**
+   * Returns a group that has been in the given state since time 0. It has one member unless it is
+   * empty.
+   */
   static GroupStatus group(GroupState state, int rebalances, long offset, long committedMs) {
     byte[] assignment =
         Utils.toArray(

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 class SurveyTest {
 
   @Test
-  void ratesAreUnknownAtFirstAndOfTheLastSecondsThen() {
+  void ratesAreInitiallyUnknownAndThenCoverRecentSeconds() {
     Survey survey = survey(null, 0, orders(0, 500, 500));
     assertThat(survey.recordsIn(List.of(orders(0, 500, 500)))).isNull();
     NodeReport.Partition later = orders(0, 520, 520);
@@ -33,7 +33,7 @@ class SurveyTest {
   }
 
   @Test
-  void nodesAreAskedForHindrancesOnlyWhereAnOffsetStandsStill() {
+  void requestsStallReasonsOnlyForStalledOffsets() {
     Survey first = survey(null, 0, orders(0, 5, 5));
     assertThat(survey(first, 1_000, orders(0, 5, 5)).suspectsHindrances()).isFalse();
     assertThat(survey(first, 1_000, orders(0, 7, 9)).suspectsHindrances()).isFalse();
@@ -41,7 +41,7 @@ class SurveyTest {
   }
 
   @Test
-  void historiesOfNodesThatSampleAtOtherTimesAddUpWithoutGaps() {
+  void historiesWithDifferentSampleTimesAddUpWithoutGaps() {
     List<List<Sample>> histories =
         Stream.of(
                 LongStream.of(9_999, 20_001, 29_999, 40_001),
@@ -54,7 +54,7 @@ class SurveyTest {
   }
 
   @Test
-  void aReportArrivesAsItWasSent() {
+  void reportRoundTrips() {
     NodeReport sent = report(77, orders(1, 2, 3), group(GroupState.PREPARING_REBALANCE, 2, 10, 11));
     assertThat(NodeReportCodec.decode(NodeReportCodec.encode(sent)))
         .usingRecursiveComparison()
@@ -62,7 +62,7 @@ class SurveyTest {
   }
 
   @Test
-  void clientsBeyondTheBoundCountOnlyInTheSums() {
+  void clientsBeyondLimitCountOnlyInTotals() {
     Traffic traffic = new Traffic(Clock.system());
     for (int client = 0; client <= Traffic.USES_MAX; client++) {
       traffic.written("orders", "client-" + client, "ana", Reports.WRITER.host(), 1, 10);

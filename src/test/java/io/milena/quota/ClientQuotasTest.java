@@ -13,7 +13,7 @@ class ClientQuotasTest {
 
   private static final String RATE = "producer_byte_rate";
 
-  /** The order of KIP-55, the first wins; a dash is a default. */
+  /** The precedence order of KIP-55, highest first. A dash denotes the default entity. */
   private static final List<String> ORDER =
       List.of(
           "user=ana client-id=app",
@@ -35,7 +35,7 @@ class ClientQuotasTest {
   }
 
   @Test
-  void theClosestQuotaHolds() {
+  void mostSpecificQuotaApplies() {
     Map<QuotaEntity, Map<String, Double>> quotas = new HashMap<>();
     quotas.put(entity("user=ben"), Map.of(RATE, 100.0));
     quotas.put(entity("user=ana client-id=app"), Map.of("request_percentage", 100.0));

@@ -23,7 +23,7 @@ class QuotaManagerTest {
 
   private static final Optional<String> DEFAULT = Optional.empty();
 
-  /** Of a monotonic clock whose origin is later than now. */
+  /** The time of a monotonic clock, which may be negative. */
   private long nowMs = -1_000_000;
 
   private final QuotaManager quotas = new QuotaManager(QuotaWindow.DEFAULT, QuotaWindow.DEFAULT);
@@ -44,10 +44,12 @@ class QuotaManagerTest {
     return quotas.usage(null, user, clientId, nowMs);
   }
 
-  /** Whoever waits as told uses what the quota allows, however large its requests are. */
+  /**
+   * A client that honors the throttle time achieves the quota rate regardless of its request size.
+   */
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4, 5})
-  void whoWaitsAsToldKeepsTheRate(long seed) {
+  void clientHonoringThrottleTimeAchievesQuotaRate(long seed) {
     Random random = new Random(seed);
     double limit = 1_000 + random.nextInt(10_000_000);
     limit(Map.of("user", DEFAULT), PRODUCER_BYTE_RATE, limit);
@@ -64,7 +66,7 @@ class QuotaManagerTest {
   }
 
   @Test
-  void aDebtOutlastsTheSamples() {
+  void excessUsageOutlastsSamples() {
     quotas.limit(
         HashTreePMap.singleton(
             new QuotaEntity(Map.of("user", Optional.empty())),
@@ -83,16 +85,16 @@ class QuotaManagerTest {
   }
 
   @Test
-  void theWaitIsKafkas() {
+  void throttleTimeMatchesKafka() {
     limit(Map.of("user", DEFAULT), PRODUCER_BYTE_RATE, 100);
     ClientUsage ana = client("ana", "app");
-    // Ten whole samples are taken to have been there before the first.
+    // The rate calculation assumes ten complete samples before the first one.
     assertThat(ana.record(PRODUCER_BYTE_RATE, 1_000, nowMs)).isZero();
     assertThat(ana.record(PRODUCER_BYTE_RATE, 500, nowMs)).isEqualTo(5_000);
   }
 
   @Test
-  void aShareOfTimeIsWaitedForNoLongerThanASample() {
+  void requestTimeThrottleIsCappedAtOneSample() {
     limit(Map.of("user", DEFAULT), REQUEST_PERCENTAGE, 1);
     assertThat(client("ana", "app").record(REQUEST_PERCENTAGE, 1_000, nowMs)).isEqualTo(1_000);
   }
@@ -106,7 +108,7 @@ class QuotaManagerTest {
   }
 
   @Test
-  void withoutItsQuotaAClientIsFreeAtOnce() {
+  void removingQuotaEndsThrottlingImmediately() {
     limit(Map.of("user", DEFAULT), PRODUCER_BYTE_RATE, 1);
     ClientUsage ana = client("ana", "app");
     ana.record(PRODUCER_BYTE_RATE, 1_000_000, nowMs);
@@ -120,7 +122,7 @@ class QuotaManagerTest {
 
   /** KIP-599. */
   @Test
-  void mutationsAreRefusedOrLeadToAWaitOnceTheBucketIsEmpty() {
+  void rejectsOrThrottlesMutationsOnceBucketIsEmpty() {
     limit(Map.of("user", DEFAULT), CONTROLLER_MUTATION_RATE, 2);
     ClientUsage ana = client("ana", "app");
     assertThat(ana.recordMutations(26, true, nowMs)).as("more than its 22 tokens").isZero();
@@ -134,7 +136,7 @@ class QuotaManagerTest {
   }
 
   @Test
-  void connectionsOfAnAddressWaitAndTooManyAreNotCounted() {
+  void throttlesConnectionsPerAddressAndDoesNotCountExcess() {
     PMap<QuotaEntity, PMap<String, Double>> both = HashTreePMap.empty();
     both = with(both, Map.of("ip", DEFAULT), QuotaType.CONNECTION_CREATION_RATE, 1);
     both = with(both, Map.of("ip", Optional.of("::1")), QuotaType.CONNECTION_CREATION_RATE, 100);
@@ -147,7 +149,7 @@ class QuotaManagerTest {
   }
 
   @Test
-  void whoIsIdleIsForgottenAndThenWhoIsOldest() {
+  void evictsIdleClientsFirstAndThenOldest() {
     limit(Map.of("client-id", DEFAULT), PRODUCER_BYTE_RATE, 1);
     client("ana", "first").record(PRODUCER_BYTE_RATE, 1_000, nowMs);
     for (int i = 0; i < 2 * QuotaManager.USAGES_MAX; i++) {

@@ -36,7 +36,7 @@ class LongTransactionTest {
   }
 
   @Test
-  void aTransactionIsFoundWithAllThatItHoldsBackOnAnyNode() {
+  void findsTransactionAndAllPartitionsItBlocksOnAnyNode() {
     Producer slow = producer(1, TransactionState.ONGOING, 20_000, APP);
     List<LongTransaction> found =
         LongTransaction.find(
@@ -57,9 +57,12 @@ class LongTransactionTest {
                 + " 1970-01-01T00:17:20Z");
   }
 
-  /** Records may have any timestamp: copies of old ones are written by young transactions. */
+  /**
+   * Records may have any timestamp. For example, a recent transaction may write copies of old
+   * records.
+   */
   @Test
-  void youngOnesAreNoNewsWhateverTheirRecordsSay() {
+  void recentTransactionsAreNotReportedRegardlessOfRecordTimestamps() {
     assertThat(
             LongTransaction.find(
                 List.of(
@@ -69,7 +72,7 @@ class LongTransactionTest {
   }
 
   @Test
-  void agesAreByTheClockOfWhoTellsThem() {
+  void agesUseClockOfReportingNode() {
     ProducerReport ahead =
         new ProducerReport(
             NOW_MS + 3_600_000,
@@ -80,7 +83,7 @@ class LongTransactionTest {
   }
 
   @Test
-  void whatNoCoordinatorKnowsHangsOnceItIsSilent() {
+  void idleTransactionUnknownToCoordinatorsIsHanging() {
     Producer over = new Producer("t-1", 1, TransactionState.COMPLETE_ABORT, -1, 60_000, APP);
     List<LongTransaction> found =
         LongTransaction.find(
@@ -95,7 +98,7 @@ class LongTransactionTest {
   }
 
   @Test
-  void theLongestComesFirstAndOfManyPartitionsTheFirstAreNamed() {
+  void sortsLongestFirstAndListsOnlyFirstPartitions() {
     HeldBack[] many =
         IntStream.range(0, 13)
             .mapToObj(partition -> heldBack(partition == 12 ? 2 : 1, partition, 0))
@@ -113,7 +116,7 @@ class LongTransactionTest {
   }
 
   @Test
-  void aReportIsReadAsItWasWritten() throws Exception {
+  void reportRoundTrips() throws Exception {
     ProducerReport report =
         new ProducerReport(
             NOW_MS,

@@ -64,7 +64,7 @@ class TransactionRecordCodecTest {
   }
 
   @Test
-  void whatIsWrittenIsRead() {
+  void recordsRoundTrip() {
     for (TransactionState state : TransactionState.values()) {
       TransactionRecord record = new TransactionRecord.Stored("tx", metadata(state, -1, 6, 2));
       assertThat(TransactionRecordCodec.decode(KEY, TransactionRecordCodec.encodeValue(record)))
@@ -75,7 +75,7 @@ class TransactionRecordCodecTest {
   }
 
   @Test
-  void whatANewerReleaseWritesIsLeftAlone() {
+  void ignoresRecordsOfNewerRelease() {
     assertThat(TransactionRecordCodec.decode(KEY, bytes("0002 00")).unknown())
         .contains("version 2");
     assertThat(TransactionRecordCodec.decode(bytes("0001 0002 7478"), bytes("0000")).unknown())

@@ -67,7 +67,10 @@ class TransactionRulesTest {
     };
   }
 
-  /** The table of KIP-890, for a producer whose epoch is 5, or was 5 before its answer got lost. */
+  /**
+   * Tests the table of KIP-890 for a producer whose epoch is 5, or was 5 before its response was
+   * lost.
+   */
   @ParameterizedTest
   @CsvSource({
     "ONGOING,         5, true,  PREPARE_COMMIT NONE 6",
@@ -89,8 +92,7 @@ class TransactionRulesTest {
     "PREPARE_ABORT,   6, true,  PRODUCER_FENCED -1",
     "PREPARE_ABORT,   6, false, NONE 6"
   })
-  void endsOfProducersThatGetNewEpochs(
-      TransactionState state, int epoch, boolean committed, String told) {
+  void endTxnWithEpochBump(TransactionState state, int epoch, boolean committed, String told) {
     assertThat(told(TransactionRules.end(in(state, epoch, 2), end(5, committed, 2), 10)))
         .isEqualTo(told);
   }
@@ -104,13 +106,13 @@ class TransactionRulesTest {
     "EMPTY,           5, true,  INVALID_TXN_STATE -1",
     "COMPLETE_COMMIT, 6, true,  PRODUCER_FENCED -1"
   })
-  void endsOfOlderClients(TransactionState state, int epoch, boolean committed, String told) {
+  void endTxnFromOlderClients(TransactionState state, int epoch, boolean committed, String told) {
     assertThat(told(TransactionRules.end(in(state, epoch, 0), end(5, committed, 0), 10)))
         .isEqualTo(told);
   }
 
   @Test
-  void aProducerWhoseEpochsAreUsedUpGoesOnWithAnotherId() {
+  void producerWithExhaustedEpochsGetsNewId() {
     int last = Short.MAX_VALUE - 1;
     Verdict verdict =
         TransactionRules.end(in(TransactionState.ONGOING, last, 2), end(last, true, 2), 10);
@@ -138,7 +140,7 @@ class TransactionRulesTest {
   }
 
   @Test
-  void whoeverBeginsFencesTheOneBefore() {
+  void newProducerFencesPreviousOne() {
     assertThat(told(init(null, -1, -1))).isEqualTo("EMPTY NONE 99 0");
     assertThat(told(init(in(TransactionState.COMPLETE_COMMIT, 5, 2), -1, -1)))
         .isEqualTo("EMPTY NONE 7 6");
@@ -171,10 +173,10 @@ class TransactionRulesTest {
         .isEqualTo("ends the other first");
   }
 
-  /** Whether it speaks the newest version of transactions or an older one. */
+  /** This applies to both the newest and older versions of the transaction protocol. */
   @ParameterizedTest
   @ValueSource(ints = {0, 2})
-  void aProducerWhoseTransactionTookTooLongGoesOnInTheNextEpoch(int version) {
+  void producerContinuesInNextEpochAfterTransactionTimeout(int version) {
     TransactionMetadata aborting =
         TransactionRules.fenced(in(TransactionState.ONGOING, 5, version), 10);
     assertThat(aborting.producerEpoch()).as("epoch of the markers").isEqualTo((short) 6);
@@ -191,7 +193,7 @@ class TransactionRulesTest {
   }
 
   @Test
-  void aProducerWhoseLastEpochTookTooLongGoesOnWithAnotherId() {
+  void producerGetsNewIdAfterTimeoutInLastEpoch() {
     int last = Short.MAX_VALUE - 1;
     TransactionMetadata aborting =
         TransactionRules.fenced(in(TransactionState.ONGOING, last, 2), 10);

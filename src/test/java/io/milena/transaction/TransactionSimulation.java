@@ -32,9 +32,10 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The real {@link Transaction} and the real {@link ProducerStates} of some partitions. Messages are
- * lost, late and doubled; the coordinator crashes between any two steps, and loses what was not
- * replicated; its writes fail, or seem to; producers crash, and others begin while they live.
+ * Simulates transactions with the real {@link Transaction} and the real {@link ProducerStates} of
+ * several partitions. Messages are lost, delayed and duplicated. The coordinator crashes between
+ * any two steps and loses unreplicated records, and its writes fail or appear to fail. Producers
+ * crash, and new producers start while old ones are still running.
  *
  * <p>With odd seeds the partitions have {@code durability=fsync}, and each crash of the coordinator
  * is a power failure that also loses the replicated records that were not flushed.
@@ -48,17 +49,17 @@ final class TransactionSimulation {
   private static final long ENDS_MS = 60_000;
   private static final long REQUEST_TIMEOUT_MS = 300;
 
-  /** Batches that a producer has on its way to a partition, at most. */
+  /** The maximum number of in-flight batches from a producer to a partition. */
   private static final int IN_FLIGHT_MAX = 5;
 
   private static final long DELIVERY_TIMEOUT_MS = 1_500;
 
-  /** A planted bug. */
+  /** A bug that can be injected into the simulation. */
   enum Bug {
     NONE,
-    /** They let transactions begin that their coordinator does not know of. */
+    /** Partitions allow transactions to begin that the coordinator does not know about. */
     UNVERIFIED,
-    /** Of several batches that come at a transaction's beginning, any may be the first. */
+    /** The batches at the start of a transaction may be appended in any order. */
     UNORDERED,
     /** The coordinator does not flush the state of transactions on fsync topics. */
     UNSYNCED
@@ -76,7 +77,7 @@ final class TransactionSimulation {
   private final List<Partition> partitions = new ArrayList<>();
   private final Coordinator coordinator = new Coordinator();
 
-  /** What producers were told of their transactions: true for a commit. */
+  /** The outcome that was reported to the producer of each transaction: true for a commit. */
   private final Map<String, Boolean> told = new HashMap<>();
 
   /** Batches that were acknowledged, by transaction. */
@@ -138,11 +139,11 @@ final class TransactionSimulation {
   }
 
   /**
-   * A message on its way.
+   * Sends a message over the simulated network.
    *
-   * @param mayBeLate whether it may come when nobody waits for it any more, and more than once. The
-   *     older protocol cannot bear that (KAFKA-17754): its transactions all have the same epoch, so
-   *     that a late end of one, or a late marker, ends the next
+   * @param mayBeLate whether the message may be duplicated or arrive after the sender has stopped
+   *     waiting. The older protocol cannot tolerate this (KAFKA-17754): all its transactions have
+   *     the same epoch, so a late EndTxn request or marker ends the next transaction
    */
   private void send(boolean mayBeLate, Runnable delivery) {
     if (faulty(3)) {
@@ -154,7 +155,10 @@ final class TransactionSimulation {
     }
   }
 
-  /** Another process begins with the same transactional id, while the former may still live. */
+  /**
+   * May start another producer with the same transactional ID while the previous one is still
+   * running.
+   */
   private void maybeReplace() {
     if (nowMs < FAULTS_UNTIL_MS) {
       new Producer().begin();
@@ -364,7 +368,7 @@ final class TransactionSimulation {
 
   // ---- producers
 
-  /** One process: a transaction after the other, until it is fenced, or crashes. */
+  /** A producer process that runs one transaction after another until it is fenced or crashes. */
   private final class Producer {
     private final String name = "producer-" + producers++;
     private final short version = (short) (random.nextBoolean() ? 2 : 0);
@@ -375,7 +379,7 @@ final class TransactionSimulation {
     private boolean needsNewEpoch;
     private boolean dead;
 
-    /** Asks until there is an answer that is one; dies of those that say so. */
+    /** Retries a request until it gets a definitive response. A fatal error stops the producer. */
     private <A extends Message> void ask(
         TransactionRequest<A> request,
         java.util.function.Function<A, Errors> errorOf,
@@ -424,7 +428,7 @@ final class TransactionSimulation {
       }
     }
 
-    /** Begins, or goes on in a new epoch (KIP-360). */
+    /** Initializes the producer, or continues in a new epoch (KIP-360). */
     void begin() {
       ask(
           new TransactionRequest.InitProducer(
@@ -473,7 +477,7 @@ final class TransactionSimulation {
       }
     }
 
-    /** Sends all batches of a transaction without waiting for an answer to the first. */
+    /** Sends all batches of a transaction without waiting for the response to the first. */
     private void produce(String transaction, Set<TopicPartition> chosen) {
       Set<Batch> unanswered = new HashSet<>();
       long untilMs = nowMs + DELIVERY_TIMEOUT_MS;
@@ -488,13 +492,17 @@ final class TransactionSimulation {
       }
     }
 
-    /** By one connection: it keeps their order, and what follows a lost one is lost as well. */
+    /**
+     * Delivers batches in order over one connection. If one is lost, all later batches are lost
+     * too.
+     */
     private void deliver(List<Batch> batches, Set<Batch> unanswered, long untilMs) {
       if (dead || unanswered.isEmpty()) {
         return;
       }
       if (nowMs >= untilMs) {
-        // What became of them is not known. Older clients need a new epoch before they go on.
+        // The outcome of these batches is unknown. Older clients need a new epoch before they
+        // continue.
         unanswered.clear();
         needsNewEpoch = version < 2;
         end(batches.getFirst().transaction(), false);
@@ -552,7 +560,8 @@ final class TransactionSimulation {
                 || rejected.error() == Errors.OUT_OF_ORDER_SEQUENCE_NUMBER ->
             after(20, () -> deliver(List.of(batch), unanswered, untilMs));
         case AppendOutcome.Rejected _ when version == 2 -> {
-          // The transaction took too long, or another producer has begun: its coordinator says so.
+          // The transaction timed out or another producer has started. The coordinator reports
+          // which.
           unanswered.clear();
           end(batch.transaction(), false);
         }
@@ -560,7 +569,7 @@ final class TransactionSimulation {
       }
     }
 
-    /** As ProduceHandler does it, but without the line in which it has later batches wait. */
+    /** Appends a batch as ProduceHandler does, but without its queue for later batches. */
     private void append(Batch batch, AppendOrigin origin, Consumer<AppendOutcome> reply) {
       MemoryRecords records =
           Batches.batch()
@@ -634,9 +643,12 @@ final class TransactionSimulation {
             .partitionErrorCode());
   }
 
-  // ---- what must hold
+  // ---- invariants
 
-  /** Reads every partition as a committed reader does, and compares with what producers know. */
+  /**
+   * Reads every partition as a read_committed consumer would, and compares the records with the
+   * outcomes that the producers received.
+   */
   private void check() {
     Map<String, Set<Batch>> committed = new HashMap<>();
     Map<String, Set<Batch>> aborted = new HashMap<>();

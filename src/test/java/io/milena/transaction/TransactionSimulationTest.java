@@ -11,16 +11,15 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Plays a transactional id, its partitions and several producers that all want to be its only one,
- * in virtual time: {@link TransactionSimulation}. {@link Seeds} describes how to run more seeds and
- * how to replay one.
+ * Runs {@link TransactionSimulation}, in which several producers compete for one transactional ID
+ * in virtual time. {@link Seeds} describes how to run more seeds and how to replay one.
  */
 class TransactionSimulationTest {
 
   private static final List<Long> SEEDS = Seeds.range(400);
 
   @Test
-  void everyTransactionIsThereAsAWholeOrNotAtAll() {
+  void everyTransactionIsAtomic() {
     int committed = 0;
     int aborted = 0;
     for (long seed : SEEDS) {

@@ -35,13 +35,13 @@ class FencedMembersTest {
   }
 
   @Test
-  void liveMemberStaysHoweverUnreachableItSeems() {
+  void liveMemberIsNotDownedEvenIfUnreachable() {
     metadata.start(OTHER);
     assertThat(look(false)).isEmpty();
   }
 
   @Test
-  void memberThatIsStartingStaysWhileItCanBeReached() {
+  void startingMemberIsNotDownedWhileReachable() {
     assertThat(look(true)).isEmpty();
     metadata.register(OTHER);
     assertThat(look(true)).isEmpty();
@@ -49,7 +49,7 @@ class FencedMembersTest {
   }
 
   @Test
-  void earlierLifeOfANodeThatRegisteredAnewIsDowned() {
+  void previousIncarnationIsDownedAfterNodeRegistersAgain() {
     metadata.start(OTHER);
     assertThat(look(true)).isEmpty();
     metadata.register(new MemberIdentity(2, new Uuid(2, 2)));
@@ -57,7 +57,7 @@ class FencedMembersTest {
   }
 
   @Test
-  void newLifeOfAFencedNodeStays() {
+  void newIncarnationOfFencedNodeIsNotDowned() {
     metadata.start(OTHER);
     look(true);
     metadata.fence(2);
@@ -76,14 +76,14 @@ class FencedMembersTest {
   }
 
   @Test
-  void rolesNameANodeAndItsLife() {
+  void rolesIdentifyNodeAndIncarnation() {
     assertThat(MemberIdentity.of(Set.copyOf(OTHER.roles()))).contains(OTHER);
     assertThat(MemberIdentity.of(Set.of("dc-default", "node-3"))).isEmpty();
     assertThat(MemberIdentity.of(Set.of("node-x", "incarnation-" + Uuid.ZERO_UUID))).isEmpty();
   }
 
   @Test
-  void memberThatComesToBeLiveWhileTheRulesLookStays() {
+  void memberThatBecomesLiveDuringCheckIsNotDowned() {
     metadata.register(OTHER);
     MetadataImage starting = metadata.image();
     metadata.unfence(2);

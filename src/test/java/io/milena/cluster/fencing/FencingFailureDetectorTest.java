@@ -24,7 +24,7 @@ class FencingFailureDetectorTest {
     Config config =
         ConfigFactory.parseString("akka.actor.provider = local").withFallback(ConfigFactory.load());
     system = ActorSystem.create("detectors", config);
-    // No heartbeat is to be missed here, however slow the machine.
+    // No heartbeat may count as missed in this test, however slow the machine is.
     Config patient =
         ConfigFactory.parseString("acceptable-heartbeat-pause = 1h")
             .withFallback(config.getConfig("akka.cluster.failure-detector"));

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Whatever resolves has a place in an address of Akka's, and is found again. */
+/** Tests that every resolvable host name can be encoded in an Akka address and decoded again. */
 class AkkaHostTest {
 
   @ParameterizedTest
@@ -32,7 +32,7 @@ class AkkaHostTest {
         "x6d79.milena-host.invalid.a_b",
         "a_very_long_name.0123456789.0123456789.0123456789.0123456789.0123456789.0123456789.0123456789.0123456789.0123456789"
       })
-  void everyHostCanBeWrittenAndReadAgain(String host) {
+  void everyHostRoundTrips(String host) {
     Address written = new Address("akka", "system", AkkaHost.of(host), 25520);
     Address parsed = AddressFromURIString.parse(written.toString());
     assertThat(parsed).isEqualTo(written);
@@ -41,7 +41,7 @@ class AkkaHostTest {
   }
 
   @Test
-  void whatAkkaTakesIsLeftAsItIs() {
+  void hostsThatAkkaAcceptsAreUnchanged() {
     assertThat(AkkaHost.of("Broker-1.Example")).isEqualTo("Broker-1.Example");
   }
 }

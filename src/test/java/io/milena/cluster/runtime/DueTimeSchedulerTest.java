@@ -47,7 +47,7 @@ class DueTimeSchedulerTest {
     assertThat(done.poll(10, TimeUnit.SECONDS)).isEqualTo("1");
     assertThat(done.poll(10, TimeUnit.SECONDS)).isEqualTo("2");
     assertThat(System.nanoTime() - begun).isGreaterThanOrEqualTo(SHORT.toNanos() * 2);
-    // On the same thread: once this has begun the one before has ended.
+    // Tasks run on one thread, so the previous task has finished when this one starts.
     scheduler.scheduleOnce(SHORT, () -> done.add("3"), here);
     assertThat(done.poll(10, TimeUnit.SECONDS)).isEqualTo("3");
     assertThat(second.cancel()).isFalse();
@@ -55,7 +55,7 @@ class DueTimeSchedulerTest {
   }
 
   @Test
-  void periodicTasksGoOnUntilTheyAreCancelled() throws Exception {
+  void periodicTasksRepeatUntilCancelled() throws Exception {
     Cancellable atRate = scheduler.scheduleAtFixedRate(SHORT, SHORT, () -> done.add("rate"), here);
     for (int i = 0; i < 3; i++) {
       assertThat(done.poll(10, TimeUnit.SECONDS)).isEqualTo("rate");
@@ -71,7 +71,7 @@ class DueTimeSchedulerTest {
   }
 
   @Test
-  void slowPeriodicTasksComeToRunAtTheSameMoments() {
+  void alignsPeriodicTasksWithLongIntervals() {
     long second = 1_000_000_000;
     for (long delay : List.of(second, 3 * second, 5 * second)) {
       long now = -second * 7 / 3;
@@ -104,7 +104,8 @@ class DueTimeSchedulerTest {
             },
             executor);
     assertThatThrownBy(first.get(10, TimeUnit.SECONDS)::run).hasMessage("its actor is gone");
-    // What is due after several of its intervals comes after its next turn.
+    // A task that is due several intervals later runs after the periodic task's next run would
+    // have.
     scheduler.scheduleOnce(SHORT.multipliedBy(5), () -> done.add("later"), here);
     assertThat(done.poll(10, TimeUnit.SECONDS)).isEqualTo("later");
     assertThat(given).hasValue(1);
@@ -112,7 +113,7 @@ class DueTimeSchedulerTest {
   }
 
   @Test
-  void closingDoesWhatIsOwedAndRefusesTheRest() {
+  void closeRunsOutstandingTasksAndRejectsNewOnes() {
     AtomicInteger owed = new AtomicInteger();
     scheduler.scheduleOnce(LONG, (TaskRunOnClose) owed::incrementAndGet, here);
     scheduler.scheduleOnce(LONG, () -> done.add("never"), here);
@@ -125,7 +126,7 @@ class DueTimeSchedulerTest {
   }
 
   @Test
-  void itServesAnActorSystem() {
+  void worksAsActorSystemScheduler() {
     ActorTestKit testKit =
         ActorTestKit.create(
             ConfigFactory.parseString(

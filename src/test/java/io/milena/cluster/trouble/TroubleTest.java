@@ -14,12 +14,12 @@ class TroubleTest {
   private static final Map<String, Integer> MIN_IN_SYNC = Map.of("t", 2);
 
   @Test
-  void wholePartitionsAreNoTrouble() {
+  void healthyPartitionsHaveNoIssues() {
     assertThat(find(partition(0, 1, List.of(1, 2), List.of(2, 1)))).isEmpty();
   }
 
   @Test
-  void partitionsThatLackTheSameReplicaAreOneTroubleThatNamesIt() {
+  void groupsPartitionsMissingSameReplicaIntoOneIssue() {
     List<Trouble> troubles =
         find(
             partition(0, 1, List.of(1, 2, 3), List.of(1, 2)),
@@ -49,7 +49,7 @@ class TroubleTest {
   }
 
   @Test
-  void fewerInSyncThanTheMinimumRefusesAcksAll() {
+  void reportsThatAcksAllIsRejectedBelowMinIsr() {
     List<Trouble> troubles = find(partition(0, 1, List.of(1, 2, 9), List.of(1)));
     assertThat(troubles)
         .singleElement()
@@ -83,7 +83,7 @@ class TroubleTest {
   }
 
   @Test
-  void whereNobodyHasAllRecordsTheWayOutAndItsPriceAreNamed() {
+  void reportsRemedyAndDataLossWhenNoReplicaHasAllRecords() {
     assertThat(reason(partition(0, -1, List.of(2, 3), List.of())))
         .contains("no replica is known to have all records", "unclean.leader.election.enable");
   }
@@ -122,7 +122,7 @@ class TroubleTest {
   }
 
   @Test
-  void whatNodesSayComesOverTheWireAsItWas() throws Exception {
+  void nodeDiagnosticsRoundTrip() throws Exception {
     List<Hindrance> said =
         List.of(
             new Hindrance(1, "t", 0, true, List.of()),
@@ -131,7 +131,7 @@ class TroubleTest {
   }
 
   @Test
-  void theWorstComesFirst() {
+  void sortsIssuesBySeverity() {
     assertThat(
             find(
                 partition(0, 1, List.of(1, 2, 3), List.of(1, 2)),

@@ -23,7 +23,10 @@ import org.apache.kafka.common.protocol.Errors;
 import org.pcollections.HashTreePMap;
 import org.pcollections.TreePVector;
 
-/** The metadata of one node with id 1 that leads everything, decided at once. */
+/**
+ * A metadata service for a single node with ID 1 that leads all partitions. Commands are decided
+ * immediately.
+ */
 public final class FakeMetadata implements MetadataService {
 
   public static final int NODE_ID = 1;

@@ -46,7 +46,7 @@ public final class FakeReplica implements Replica {
     publish();
   }
 
-  /** Changes role and epoch, as a new image would. */
+  /** Changes the role and leader epoch, as a new metadata image would. */
   public void become(ReplicaRole newRole, int newLeaderEpoch) {
     synchronized (this) {
       role = newRole;
@@ -56,7 +56,7 @@ public final class FakeReplica implements Replica {
     listeners.forEach(Runnable::run);
   }
 
-  /** While true the followers lag: the high watermark stays at 0. */
+  /** Sets whether the followers lag. While they do, the high watermark stays at 0. */
   public void setLagging(boolean lags) {
     synchronized (this) {
       lagging = lags;
@@ -71,7 +71,7 @@ public final class FakeReplica implements Replica {
     last[last.length - 1] ^= 1;
   }
 
-  /** Run before each append, which fails as it does. */
+  /** Sets a task to run before each append. If the task throws, the append fails. */
   public void beforeAppends(Runnable task) {
     beforeAppends = task;
   }

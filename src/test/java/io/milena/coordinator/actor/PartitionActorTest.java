@@ -29,7 +29,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** The actors of one partition, without the coordinator that starts and stops them. */
+/** Tests the actors of one partition without the coordinator that starts and stops them. */
 class PartitionActorTest {
 
   private static final long LOADING = -2;
@@ -45,7 +45,7 @@ class PartitionActorTest {
   }
 
   @Test
-  void aRequestThatReachesAStoppedPartitionIsRefused() {
+  void stoppedPartitionRejectsRequests() {
     ActorRef<PartitionActor.Command> partition = startPartition();
     CoordinatedActor.Serve<DescribedGroup> late = describe();
     partition.tell(PartitionActor.Stop.INSTANCE);
@@ -55,7 +55,7 @@ class PartitionActorTest {
   }
 
   @Test
-  void aRequestThatReachesAStoppedGroupIsRefused() {
+  void stoppedGroupRejectsRequests() {
     ActorRef<PartitionActor.Command> partition = startPartition();
     CoordinatedActor.Serve<DescribedGroup> first = describe();
     until(() -> !routes.listings().isEmpty());
@@ -69,7 +69,7 @@ class PartitionActorTest {
   }
 
   @Test
-  void offsetsOfATopicDeletedDuringLoadingAreForgotten() {
+  void removesOffsetsOfTopicDeletedDuringLoading() {
     ActorRef<PartitionActor.Command> earlier = startPartition();
     until(() -> !routes.listings().isEmpty());
     commit(earlier);
@@ -79,7 +79,7 @@ class PartitionActorTest {
     ActorRef<PartitionActor.Command> partition = startPartition();
     partition.tell(new PartitionActor.Heed(new Notice.TopicsDeleted(Set.of("topic"))));
     until(() -> replica.listenerCount() == 1);
-    // Handled: whatever was told before this has been as well.
+    // Once this message is handled, all earlier messages have been handled too.
     CoordinatedActor.Serve<DescribedGroup> refused = describe();
     partition.tell(new PartitionActor.Route(refused));
     assertThat(Errors.forCode(get(refused.answer()).errorCode()))
@@ -90,19 +90,20 @@ class PartitionActorTest {
   }
 
   @Test
-  void offsetsOfATopicDeletedWhileTheirGroupRetiresAreForgotten() {
+  void removesOffsetsOfTopicDeletedWhileGroupRetires() {
     ActorRef<PartitionActor.Command> partition = startPartition();
     until(() -> !routes.listings().isEmpty());
     commit(partition);
     ActorRef<CoordinatedActor.Command> group = Objects.requireNonNull(routes.actor("g"));
-    // Both at once: the group is retired, or told to, when it hears of the topic.
+    // Send both together, so that the group is retired or retiring when the topic deletion reaches
+    // it.
     partition.tell(new PartitionActor.Idle("g", group));
     partition.tell(new PartitionActor.Heed(new Notice.TopicsDeleted(Set.of("topic"))));
     until(() -> committed(partition) == -1);
   }
 
   @Test
-  void offsetsOfATopicDeletedWhileTheirGroupBreaksAreForgotten() {
+  void removesOffsetsOfTopicDeletedWhileGroupFails() {
     ActorRef<PartitionActor.Command> partition = startPartition();
     until(() -> !routes.listings().isEmpty());
     commit(partition);
@@ -114,7 +115,7 @@ class PartitionActorTest {
     CoordinatedActor.Serve<OffsetCommitResponseData> breaking = commitRequest();
     partition.tell(new PartitionActor.Route(breaking));
     partition.tell(new PartitionActor.Heed(new Notice.TopicsDeleted(Set.of("topic"))));
-    // Answered by another group: the partition has handled what was told before.
+    // A response from another group shows that the partition has handled all earlier messages.
     CoordinatedActor.Serve<DescribedGroup> other =
         new CoordinatedActor.Serve<>(
             new GroupRequest.Describe("other", (short) 6), new CompletableFuture<>());
@@ -127,7 +128,7 @@ class PartitionActorTest {
   }
 
   @Test
-  void aPartitionStoppedDuringLoadingListensToItsReplicaNoMore() {
+  void partitionStoppedDuringLoadingRemovesReplicaListener() {
     ActorRef<PartitionActor.Command> earlier = startPartition();
     until(() -> !routes.listings().isEmpty());
     commit(earlier);
@@ -139,7 +140,7 @@ class PartitionActorTest {
   }
 
   @Test
-  void aDamagedCommitIsLeftOutAndTheOneBeforeCounts() {
+  void skipsCorruptCommitAndUsesPreviousOne() {
     ActorRef<PartitionActor.Command> earlier = startPartition();
     until(() -> !routes.listings().isEmpty());
     commit(earlier);
@@ -181,7 +182,7 @@ class PartitionActorTest {
         new GroupRequest.CommitOffsets(data, (short) 9), new CompletableFuture<>());
   }
 
-  /** The committed offset, -1 for none, or {@link #LOADING}. */
+  /** Returns the committed offset, -1 if there is none, or {@link #LOADING}. */
   private static long committed(ActorRef<PartitionActor.Command> partition) {
     OffsetFetchRequestGroup asked =
         new OffsetFetchRequestGroup()

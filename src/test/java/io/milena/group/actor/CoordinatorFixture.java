@@ -36,7 +36,7 @@ import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchRespon
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.protocol.Message;
 
-/** A coordinator in a real actor system over replicas in memory. */
+/** Runs a coordinator in a real actor system with in-memory replicas. */
 public final class CoordinatorFixture implements AutoCloseable {
 
   private static final long POLL_NANOS = 2_000_000;
@@ -80,7 +80,10 @@ public final class CoordinatorFixture implements AutoCloseable {
     get(started);
   }
 
-  /** Until its actor has begun a coordinator refuses what it would else have wait. */
+  /**
+   * Signals when the actor has started. Until then, the coordinator rejects requests that it would
+   * otherwise queue.
+   */
   private static <T> Behavior<T> telling(CompletableFuture<Boolean> started, Behavior<T> behavior) {
     return Behaviors.setup(context -> {
       Behavior<T> begun = Behavior.start(behavior, context);
@@ -89,7 +92,10 @@ public final class CoordinatorFixture implements AutoCloseable {
     });
   }
 
-  /** Small and quick: 4 partitions, no initial delay, expiry every 50 ms. */
+  /**
+   * Returns a configuration for fast tests: 4 partitions, no initial delay and expiration every 50
+   * ms.
+   */
   public static GroupConfig quickConfig() {
     GroupConfig it = GroupConfig.DEFAULT;
     return new GroupConfig(
@@ -120,7 +126,7 @@ public final class CoordinatorFixture implements AutoCloseable {
     }
   }
 
-  /** Some group whose state is in this partition. */
+  /** Returns a group ID that maps to the given partition. */
   private String groupOfPartition(int partition) {
     return IntStream.iterate(0, i -> i + 1)
         .mapToObj(i -> "probe-" + i)
@@ -171,7 +177,10 @@ public final class CoordinatorFixture implements AutoCloseable {
             false));
   }
 
-  /** The committed offset of partition 0, or -1; the group's error as an exception. */
+  /**
+   * Returns the committed offset of partition 0, or -1 if there is none. A group error is thrown as
+   * an exception.
+   */
   long committed(String groupId, String topic) {
     OffsetFetchResponseGroup group = get(fetch(groupId, topic));
     assertThat(Errors.forCode(group.errorCode())).isEqualTo(Errors.NONE);

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The actors: loading, routing, moving, resting. */
+/** Tests the coordinator actors: loading, request routing, leadership changes and idle groups. */
 class GroupCoordinatorTest {
 
   private final CoordinatorFixture it = new CoordinatorFixture(CoordinatorFixture.quickConfig());
@@ -60,7 +60,7 @@ class GroupCoordinatorTest {
   }
 
   @Test
-  void offsetsAreFoundAgainWhenTheLeadershipMoves() {
+  void reloadsOffsetsWhenLeadershipMoves() {
     assertThat(it.commit("g", "topic", 42)).isEqualTo(Errors.NONE);
     assertThat(it.commit("g", "topic", 43)).isEqualTo(Errors.NONE);
     FakeReplica replica = it.replicaOf("g");
@@ -95,7 +95,9 @@ class GroupCoordinatorTest {
     assertThat(it.committed("g", "topic")).isEqualTo(42);
   }
 
-  /** As the very first client of a group does: the topic is there, its replicas are not yet. */
+  /**
+   * This happens to the first group client: the offsets topic exists, but its replicas do not yet.
+   */
   @Test
   void aRequestThatComesBeforeTheReplicaWaitsForIt() {
     try (CoordinatorFixture fresh = new CoordinatorFixture(CoordinatorFixture.quickConfig())) {
@@ -110,7 +112,7 @@ class GroupCoordinatorTest {
   }
 
   @Test
-  void aGroupGoesThroughARebalanceAndASilentMemberIsLost() {
+  void groupRebalancesAndRemovesMemberWithoutHeartbeats() {
     String memberId = it.join("g", "", 5_000).memberId();
     JoinGroupResponseData joined = it.join("g", memberId, 5_000);
     assertThat(joined.generationId()).isEqualTo(1);
@@ -156,9 +158,9 @@ class GroupCoordinatorTest {
     assertThat(describe("g").members()).hasSize(1);
   }
 
-  /** Whether the group is seen in between depends on how long this test is kept from looking. */
+  /** Whether the test observes the intermediate state of the group depends on thread scheduling. */
   @Test
-  void membersOfALoadedGroupExpireUnlessTheyAreHeardOf() {
+  void membersOfLoadedGroupExpireWithoutHeartbeats() {
     stableGroupOfOne(2_000);
     moveLeadership();
     until(() -> describe("g").errorCode() == Errors.GROUP_ID_NOT_FOUND.code());
@@ -179,13 +181,13 @@ class GroupCoordinatorTest {
     replica.become(ReplicaRole.LEADER, 5);
   }
 
-  /** An empty group without offsets is forgotten at the next expiry tick. */
+  /** Describes a group. An empty group without offsets is removed at the next expiration check. */
   private DescribedGroup describe(String groupId) {
     return it.ask(new GroupRequest.Describe(groupId, (short) 6));
   }
 
   @Test
-  void aParkedJoinIsAnsweredWhenTheLeadershipEnds() {
+  void completesPendingJoinWhenLeadershipEnds() {
     String first = it.join("g", "", 60_000).memberId();
     it.join("g", first, 60_000);
     String second = it.join("g", "", 60_000).memberId();
@@ -206,7 +208,7 @@ class GroupCoordinatorTest {
   }
 
   @Test
-  void expiredOffsetsAndTheirGroupGoByThemselves() {
+  void removesExpiredOffsetsAndTheirGroupAutomatically() {
     assertThat(it.commit("g", "topic", 42)).isEqualTo(Errors.NONE);
     until(() -> stateOf("g").equals("Empty"));
     it.wallClockAheadMs.set(it.coordinator.config().offsetsRetentionMs() + 1_000);
@@ -215,7 +217,7 @@ class GroupCoordinatorTest {
   }
 
   @Test
-  void offsetsOfADeletedTopicGoWithIt() {
+  void removesOffsetsOfDeletedTopic() {
     it.metadata.createTopic("topic", 1);
     it.metadata.createTopic("other", 1);
     assertThat(it.commit("g", "topic", 42)).isEqualTo(Errors.NONE);
@@ -226,14 +228,14 @@ class GroupCoordinatorTest {
   }
 
   @Test
-  void replicasOfADeletedOffsetsTopicAreListenedToNoMore() {
+  void removesReplicaListenersWhenOffsetsTopicIsDeleted() {
     assertThat(it.replicas.values()).allMatch(replica -> replica.listenerCount() == 1);
     it.metadata.deleteTopic(GroupCoordinator.topicName());
     until(() -> it.replicas.values().stream().allMatch(replica -> replica.listenerCount() == 0));
   }
 
   @Test
-  void aDeletedGroupIsGoneAtOnce() {
+  void deletedGroupIsRemovedImmediately() {
     assertThat(it.commit("g", "topic", 42)).isEqualTo(Errors.NONE);
     assertThat(it.ask(new GroupRequest.Delete("g")).errorCode()).isEqualTo(Errors.NONE.code());
     assertThat(stateOf("g")).isEqualTo("absent");
@@ -242,7 +244,7 @@ class GroupCoordinatorTest {
   }
 
   @Test
-  void withoutAPartitionHereTheCoordinatorIsElsewhere() {
+  void isNotCoordinatorWithoutLocalPartition() {
     try (CoordinatorFixture none = new CoordinatorFixture(CoordinatorFixture.quickConfig())) {
       assertThat(Errors.forCode(get(none.fetch("g", "topic")).errorCode()))
           .isEqualTo(Errors.NOT_COORDINATOR);

@@ -30,15 +30,15 @@ class ForwardingTest {
       new Request(new MetadataCommand.LeaveInSync(1, 7), new Asker.Here(asker.getRef()), 3);
 
   @Test
-  void commandOfALostLeaderIsAskedAgain() {
+  void retriesCommandAfterLeaderIsLost() {
     forwarding.forward(leaving, 4, 0);
 
     assertThat(forwarding.lost(5)).containsExactly(leaving);
   }
 
-  /** The answer comes from the last leader, which has handed over before it sends it. */
+  /** The response comes from the previous leader, which transfers leadership before it responds. */
   @Test
-  void removalOfTheLeadingVoterIsNotTakenForLost() {
+  void removalOfLeadingVoterIsNotTreatedAsLost() {
     MetadataCommand.ChangeVoter removal =
         new MetadataCommand.ChangeVoter(1, Uuid.randomUuid(), false);
     Request request = new Request(removal, new Asker.Here(asker.getRef()), 3);
@@ -51,9 +51,12 @@ class ForwardingTest {
     assertThat(asker.getAllReceived()).isEqualTo(List.of(decided));
   }
 
-  /** Its disk was full an hour ago, and that was said again and decided; the next leader comes. */
+  /**
+   * Otherwise a full-disk report from an hour ago could be resent and applied when the next leader
+   * is elected.
+   */
   @Test
-  void commandWhoseAnswerWasLostIsNotDecidedLongAfterItsTime() {
+  void commandWithLostResponseIsNotRetriedLongAfterTimeout() {
     forwarding.forward(leaving, 4, 0);
     forwarding.expire(TIMEOUT.toNanos());
     assertThat(asker.hasMessages()).isFalse();
@@ -65,10 +68,11 @@ class ForwardingTest {
   }
 
   /**
-   * A node that came back asked one that was down, and waited for 30 s before it asked the next.
+   * Regression test: a restarted node sent a request to a node that was down, and waited 30 s
+   * before trying the next.
    */
   @Test
-  void whatAnyNodeMayAnswerIsAskedOfTheNextOneSoon() {
+  void requestThatAnyNodeCanServeFailsOverQuickly() {
     long requestId = forwarding.forward(leaving, Forwarding.TO_ANYONE, 0).requestId();
     long second = TimeUnit.SECONDS.toNanos(1);
     assertThat(forwarding.again(second - 1)).isEmpty();
@@ -83,7 +87,7 @@ class ForwardingTest {
   }
 
   @Test
-  void answerWaitsForTheImageThatShowsIt() {
+  void responseWaitsForImageThatContainsChange() {
     long requestId = forwarding.forward(leaving, 4, 0).requestId();
     Decided decided = new Decided(new MetadataReply.Done(Errors.NONE, ""));
 

@@ -71,7 +71,7 @@ class MetadataGroupTest {
     testKits.forEach(ActorTestKit::shutdownTestKit);
   }
 
-  /** One node: its actor system with its journal, and the member of the group in it, if started. */
+  /** A node with an actor system, a journal and, once started, a member of the metadata quorum. */
   private final class Node {
     final ActorTestKit testKit;
     final int id;
@@ -148,9 +148,9 @@ class MetadataGroupTest {
   }
 
   @Test
-  void aClusterOfAnOlderReleaseIsNotAskedForWhatItDoesNotKnow() {
+  void doesNotUseFeaturesUnsupportedByOlderCluster() {
     Node node = new Node(1);
-    node.startAlone(); // no node is registered yet, and no level agreed on
+    node.startAlone(); // No node is registered yet, so no feature level is finalized.
     assertThat(node.metadata.submit(new MetadataCommand.CreateAcls(List.of())))
         .isCompletedExceptionally()
         .failsWithin(DEADLINE)
@@ -159,7 +159,7 @@ class MetadataGroupTest {
   }
 
   @Test
-  void aChangeThatWouldReachNoFollowerIsRefusedAndTheGroupGoesOn() throws Exception {
+  void rejectsChangeThatCannotBeReplicatedAndContinues() throws Exception {
     Node node = new Node(0);
     node.startAlone();
     node.registerAndUnfence();
@@ -292,9 +292,12 @@ class MetadataGroupTest {
     assertThat(errors).filteredOn(Errors.TOPIC_ALREADY_EXISTS::equals).hasSize(99);
   }
 
-  /** As long as the other members talk; a stack has room for some hundred of these at a time. */
+  /**
+   * Work accumulates while the other members keep sending messages. The call stack can hold only a
+   * few hundred of these at a time.
+   */
   @Test
-  void diskThatStandsStillForLongEndsNothing() throws Exception {
+  void survivesLongDiskStall() throws Exception {
     Node node = new Node(0);
     CountDownLatch disk = new CountDownLatch(1);
     PersistenceTestKit.create(node.testKit.system())
@@ -313,7 +316,7 @@ class MetadataGroupTest {
   }
 
   @Test
-  void memberWithASlowDiskLearnsNoLaterWhatTheOthersHave() throws Exception {
+  void slowDiskDoesNotDelayLearningCommittedChanges() throws Exception {
     Map<Integer, ActorRef<MetadataGroup.Command>> members = new ConcurrentHashMap<>();
     List<Node> nodes = List.of(new Node(0), new Node(1), new Node(2));
     for (Node node : nodes) {
@@ -344,9 +347,9 @@ class MetadataGroupTest {
     }
   }
 
-  /** Nobody can answer what it cannot send. */
+  /** Other nodes cannot respond to messages that the leader is unable to send. */
   @Test
-  void leaderWhoseDiskStandsStillFencesNobody() throws Exception {
+  void leaderWithStalledDiskFencesNoNodes() throws Exception {
     Duration silence = Duration.ofSeconds(1);
     Membership membership = new Membership(Set.of(0), Set.of(1));
     Map<Integer, ActorRef<MetadataGroup.Command>> members = new ConcurrentHashMap<>();
@@ -407,7 +410,7 @@ class MetadataGroupTest {
   }
 
   @Test
-  void listenerThatFailsKeepsNobodyFromGoingOn() throws Exception {
+  void failingListenerDoesNotBlockOthers() throws Exception {
     Node node = new Node(0);
     node.startAlone();
     node.metadata.subscribe((_, _) -> {
@@ -418,7 +421,7 @@ class MetadataGroupTest {
   }
 
   @Test
-  void commandsBeforeTheElectionAreParkedBoundedlyAndThenServedAsOneBatch() throws Exception {
+  void commandsBeforeElectionAreQueuedUpToLimitAndServedAsOneBatch() throws Exception {
     Map<Integer, ActorRef<MetadataGroup.Command>> members = new ConcurrentHashMap<>();
     Node first = new Node(0);
     first.start(ofTwo(0), peers(0, members));
@@ -461,7 +464,7 @@ class MetadataGroupTest {
         });
   }
 
-  /** The one that is to take over never hears of it, so that the transfer ends by its time. */
+  /** The transfer target never receives the request, so the transfer times out. */
   @Test
   void commandsWaitWhileLeadershipIsBeingTransferred() throws Exception {
     Map<Integer, ActorRef<MetadataGroup.Command>> members = new ConcurrentHashMap<>();
@@ -534,7 +537,7 @@ class MetadataGroupTest {
   }
 
   @Test
-  void whoeverWaitsWhenTheJournalFailsIsToldToAskAgain() {
+  void pendingRequestsGetRetriableErrorWhenJournalFails() {
     Node voter = new Node(0);
     voter.start(ofTwo(0), Peers.none());
     assertThat(voter.status().leaderId()).isEqualTo(HardState.NOBODY);
@@ -556,15 +559,15 @@ class MetadataGroupTest {
         .hasMessageContaining("is restarting");
   }
 
-  /** A newer epoch is to be written down, and cannot be. */
+  /** Makes the journal fail while the node persists a newer epoch. */
   private static void failJournal(Node node) {
     PersistenceTestKit.create(node.testKit.system()).failNextPersisted();
     node.group.tell(new MetadataGroup.Receive(1, new Message.HeartbeatResponse(1_000, 0)));
   }
 
-  /** An answer that comes late would be taken for that to somebody else's question. */
+  /** Otherwise a late response could be matched to a different request. */
   @Test
-  void memberThatBeginsAnewAsksByOtherIds() throws Exception {
+  void restartedMemberUsesNewRequestIds() throws Exception {
     BlockingQueue<Long> requestIds = new LinkedBlockingQueue<>();
     Node node = new Node(0);
     node.start(
@@ -591,7 +594,7 @@ class MetadataGroupTest {
     assertThat(requestIds.poll(20, TimeUnit.SECONDS)).isNotNull().isNotEqualTo(before);
   }
 
-  /** Has the node follow node 1 and ask it something. */
+  /** Makes the node follow node 1 and send it a request. */
   private static CompletableFuture<?> askLeader(Node node, int epoch) {
     assertThat(node.status().leaderId()).as("it is up").isEqualTo(HardState.NOBODY);
     node.group.tell(new MetadataGroup.Receive(1, new Message.Heartbeat(epoch, 0, 0, 0)));

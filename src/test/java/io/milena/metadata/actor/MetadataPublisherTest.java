@@ -12,9 +12,9 @@ import org.junit.jupiter.api.Test;
 
 class MetadataPublisherTest {
 
-  /** Who is sent to this node by an image must find its replicas. */
+  /** A client that an image directs to this node must find the replicas there. */
   @Test
-  void whatAnImageNeedsIsMadeBeforeAnybodyReadsIt() {
+  void createsReplicasBeforePublishingImage() {
     MetadataPublisher publisher = new MetadataPublisher();
     List<String> calls = new ArrayList<>();
     publisher.subscribe(

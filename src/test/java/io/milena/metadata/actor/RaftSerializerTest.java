@@ -27,7 +27,10 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** What a member of the metadata group keeps is read again, by whichever build it was written. */
+/**
+ * Tests that the persisted state of a metadata quorum member is readable regardless of which build
+ * wrote it.
+ */
 class RaftSerializerTest {
 
   private static ActorSystem system;
@@ -66,7 +69,7 @@ class RaftSerializerTest {
 
   @ParameterizedTest
   @MethodSource("kept")
-  void isReadAgain(Object object) {
+  void roundTrips(Object object) {
     Serializer serializer = serialization.findSerializerFor(object);
 
     assertThat(serializer).isInstanceOf(RaftSerializer.class);
@@ -75,7 +78,7 @@ class RaftSerializerTest {
 
   @ParameterizedTest
   @MethodSource("kept")
-  void isReadAgainWhereJacksonWroteIt(Object object) {
+  void readsDataWrittenByJackson(Object object) {
     Serializer before = new JacksonCborSerializer((ExtendedActorSystem) system, "jackson-cbor");
 
     assertThat(read(before, object)).isEqualTo(object);

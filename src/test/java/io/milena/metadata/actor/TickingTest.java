@@ -32,7 +32,7 @@ class TickingTest {
   }
 
   @Test
-  void timeThatCountsIsTakenOnceAndWithoutPauses() {
+  void elapsedTimeIsCountedOnceAndExcludesPauses() {
     ticksAfter(50);
     ticking.takeRun();
     ticksAfter(70);
@@ -42,7 +42,7 @@ class TickingTest {
   }
 
   @Test
-  void timerRestsWhileNothingWaitsForTimeAndIsSetAnewWhereSomethingDoes() {
+  void timerIdlesWithoutDeadlinesAndIsRescheduledForNewOnes() {
     assertThat(ticking.timer(now, 18)).isEqualTo(6 * 50);
     assertThat(ticking.timer(now + 100, 18)).as("it is set").isZero();
     assertThat(ticking.timer(now + 100, 0)).as("it would be late").isEqualTo(2 * 50);
@@ -52,7 +52,7 @@ class TickingTest {
   }
 
   @Test
-  void allTicksOfATimerAtRestAreDue() {
+  void allTicksOfIdleTimerAreDue() {
     ticksAfter(50);
     ticking.timer(now, 18);
     assertThat(ticksAfter(310)).isEqualTo(6);

@@ -189,7 +189,7 @@ class UnsupportedNodeConfigsTest {
   }
 
   @Test
-  void whatAFileHasForNothingIsNamedOnceByItsReason() {
+  void reportsEachIneffectiveSettingOnceGroupedByReason() {
     ConfigDefinitions.WithoutEffect without =
         ConfigDefinitions.validateFile(
             Map.of(
@@ -206,13 +206,13 @@ class UnsupportedNodeConfigsTest {
   }
 
   @Test
-  void ignoredIsNotUnchecked() {
+  void ignoredSettingsAreStillValidated() {
     assertThatThrownBy(() -> ConfigDefinitions.validateNode(Map.of("num.io.threads", "0")))
         .isInstanceOf(ConfigException.class)
         .hasMessageContaining("num.io.threads");
   }
 
-  /** KIP-103; secrets among them are known as such. */
+  /** Tests per-listener settings (KIP-103). Secrets among them are recognized as sensitive. */
   @Test
   void aListenerMayHaveSettingsOfItsOwn() {
     assertThat(

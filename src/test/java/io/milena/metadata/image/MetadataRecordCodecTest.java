@@ -71,7 +71,7 @@ class MetadataRecordCodecTest {
               Map.of("a", Optional.of("1"), "b", Optional.empty())),
           new MetadataRecord.ProducerIdsAllocated(Long.MAX_VALUE));
 
-  /** What version 1 could not say. */
+  /** Records that version 1 cannot represent. */
   private static final List<MetadataRecord> SINCE_VERSION_2 =
       List.of(
           new MetadataRecord.ReplicaSetChanged(
@@ -91,7 +91,7 @@ class MetadataRecordCodecTest {
           new MetadataRecord.NodeUnregistered(300),
           new MetadataRecord.FeatureChanged("f", (short) 7));
 
-  /** What version 2 could not say. */
+  /** A record that version 2 cannot represent. */
   private static final MetadataRecord SINCE_VERSION_3 =
       new MetadataRecord.ReplicaSetChanged(
           new ReplicaSetImage(
@@ -108,7 +108,7 @@ class MetadataRecordCodecTest {
               true,
               List.of(200)));
 
-  /** What version 3 could not say. */
+  /** A record that version 3 cannot represent. */
   private static final MetadataRecord SINCE_VERSION_4 =
       new MetadataRecord.ReplicaSetChanged(
           new ReplicaSetImage(
@@ -126,7 +126,7 @@ class MetadataRecordCodecTest {
               List.of(),
               200));
 
-  /** What version 4 could not say. */
+  /** A record that version 4 cannot represent. */
   private static final MetadataRecord SINCE_VERSION_5 =
       new MetadataRecord.NodeRegistered(
           new NodeImage(
@@ -143,7 +143,7 @@ class MetadataRecordCodecTest {
               Map.of("f", new ClusterFeatures.Levels((short) 0, (short) 300)),
               0));
 
-  /** Nor the size of a heap. */
+  /** A record with a heap size, which older versions cannot represent either. */
   private static final MetadataRecord HEAP =
       new MetadataRecord.NodeRegistered(
           new NodeImage(
@@ -160,7 +160,7 @@ class MetadataRecordCodecTest {
               Map.of(),
               512L << 20));
 
-  /** What version 5 could not say. */
+  /** Records that version 5 cannot represent. */
   private static final List<MetadataRecord> SINCE_VERSION_6 =
       Stream.of(
               new SecurityRecord.AclAdded(
@@ -218,7 +218,7 @@ class MetadataRecordCodecTest {
           .flatMap(List::stream)
           .toList();
 
-  /** What release 1 wrote must be readable for ever. */
+  /** Bytes written by release 1, which must always remain readable. */
   private static final String GOLDEN_1 =
       "011401000000000000000100000000000000020206000000000000000400000000000000050c0202"
           + "4c0268888e010653534c0263a8aa0201027202fffffffffffffffffffffffffffffffe01000306000104020406"
@@ -231,14 +231,14 @@ class MetadataRecordCodecTest {
   }
 
   @Test
-  void oneOfEachRoundTrips() {
+  void everyRecordTypeRoundTrips() {
     byte[] bytes = encode(ONE_OF_EACH);
     assertThat(MetadataRecordCodec.decode(bytes)).isEqualTo(ONE_OF_EACH);
     assertThat(encode(MetadataRecordCodec.decode(bytes))).isEqualTo(bytes);
   }
 
   @Test
-  void whatVersion1WroteIsRead() {
+  void readsVersion1() {
     assertThat(MetadataRecordCodec.decode(HexFormat.of().parseHex(GOLDEN_1))).isEqualTo(VERSION_1);
   }
 
@@ -270,7 +270,7 @@ class MetadataRecordCodecTest {
   }
 
   @Test
-  void anImageOfSecurityIsRebuiltFromItsRecords() {
+  void securityImageIsRebuiltFromItsRecords() {
     SecurityImage image = SecurityImage.EMPTY;
     for (MetadataRecord record : SINCE_VERSION_6) {
       image = image.with(((MetadataRecord.SecurityChanged) record).change());
@@ -287,14 +287,14 @@ class MetadataRecordCodecTest {
   }
 
   @Test
-  void heapsAreNotWrittenForNodesOfReleasesBefore() {
+  void omitsHeapSizesForOlderReleases() {
     byte[] bytes = MetadataRecordCodec.encode(List.of(SINCE_VERSION_5), (short) 5);
     assertThat(bytes).hasSize(encode(List.of(SINCE_VERSION_5)).length - 1);
     assertThat(MetadataRecordCodec.decode(bytes)).containsExactly(SINCE_VERSION_5);
   }
 
   @Test
-  void everyTruncationAndEveryAddedByteIsRefused() {
+  void rejectsTruncatedInputAndTrailingBytes() {
     byte[] bytes = encode(ONE_OF_EACH);
     for (int length = 0; length < bytes.length; length++) {
       byte[] cut = Arrays.copyOf(bytes, length);
@@ -308,7 +308,7 @@ class MetadataRecordCodecTest {
   }
 
   @Test
-  void newerVersionIsRefusedWithAdvice() {
+  void rejectsNewerVersionWithRemedy() {
     byte[] bytes = encode(ONE_OF_EACH);
     bytes[0] = MetadataRecordCodec.NEWEST + 1;
     assertThatThrownBy(() -> MetadataRecordCodec.decode(bytes))

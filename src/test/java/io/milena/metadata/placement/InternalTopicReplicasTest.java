@@ -21,7 +21,7 @@ class InternalTopicReplicasTest {
   private static final String OFFSETS = "__consumer_offsets";
   private static final String FACTOR = "offsets.topic.replication.factor";
 
-  /** Node 0 alone, with the offsets topic and one that a client asked for. */
+  /** Returns a cluster with only node 0, the offsets topic and one user topic. */
   private static MetadataFixture oneNode(int partitions) {
     MetadataFixture group = MetadataFixture.withNodes(1);
     group.create(new NewTopic(OFFSETS, partitions, 1, Map.of(), Map.of(), true));
@@ -45,7 +45,7 @@ class InternalTopicReplicasTest {
         .count();
   }
 
-  /** Every live replica catches up, step after step, until nothing is left to do. */
+  /** Lets all live replicas catch up repeatedly until no work remains. */
   private static void settle(MetadataFixture group) {
     for (List<ReplicaSetImage> steps; !(steps = reassigning(group)).isEmpty(); ) {
       assertThat(partitionsIn(group, steps))
@@ -105,7 +105,7 @@ class InternalTopicReplicasTest {
   }
 
   @Test
-  void aPartitionThatSomebodyMovesIsLeftAlone() {
+  void skipsPartitionThatIsBeingReassigned() {
     MetadataFixture group = oneNode(2).withNodeConfig(Map.of(FACTOR, "1"));
     join(group, 1);
     join(group, 2);
@@ -126,7 +126,7 @@ class InternalTopicReplicasTest {
   }
 
   @Test
-  void aNodeThatDiesOnTheWayDoesNotHoldUpTheOtherPartitions() {
+  void nodeFailureDuringExpansionDoesNotBlockOtherPartitions() {
     MetadataFixture group = oneNode(InternalTopicReplicas.STEP_PARTITIONS_MAX + 1);
     join(group, 1);
     group.fence(1);

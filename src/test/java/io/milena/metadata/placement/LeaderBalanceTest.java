@@ -17,7 +17,10 @@ class LeaderBalanceTest {
 
   private static final long SECOND = Duration.ofSeconds(1).toNanos();
 
-  /** Node 0 is preferred by t (4 partitions) and u (12); each is led by node 1. */
+  /**
+   * Returns a cluster in which node 1 leads t (4 partitions) and u (12), whose preferred leader is
+   * node 0.
+   */
   private static MetadataFixture outOfBalance() {
     MetadataFixture group = MetadataFixture.withNodes(3);
     group.create(partitions("t", 4, List.of(0, 1)));
@@ -60,20 +63,20 @@ class LeaderBalanceTest {
   }
 
   @Test
-  void withoutSettingsEverySetReturnsAtOnce() {
+  void everySetReturnsToPreferredLeaderImmediatelyByDefault() {
     MetadataFixture group = outOfBalance();
     LeaderBalance balance = new LeaderBalance(LeaderBalance.Settings.AT_ONCE);
     assertReturning(group, balance.check(group.image(), 0), "t", "u");
   }
 
   @Test
-  void switchedOffNoneDoes() {
+  void noSetReturnsWhenRebalancingIsDisabled() {
     MetadataFixture group = outOfBalance();
     assertReturning(group, balance(false, 0, 0).check(group.image(), 900 * SECOND));
   }
 
   @Test
-  void nothingReturnsToANodeThatHasJustComeBack() {
+  void noSetReturnsToRecentlyRestartedNode() {
     MetadataFixture group = outOfBalance();
     LeaderBalance balance = balance(true, 10, 0);
     assertReturning(group, balance.check(group.image(), 5 * SECOND));
@@ -87,7 +90,7 @@ class LeaderBalanceTest {
   }
 
   @Test
-  void itSparesANodeThatLacksNoMoreThanItMay() {
+  void skipsNodeWithinImbalanceThreshold() {
     MetadataFixture group = outOfBalance();
     claim(group, "u", 0);
     assertReturning(group, balance(true, 0, 25).check(group.image(), 0));

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class LeaderPlacementTest {
 
-  /** Node ids as in "1 2 3". */
+  /** Parses a list of node IDs such as "1 2 3". */
   private static List<Integer> ids(String text) {
     return text.isBlank()
         ? List.of()
@@ -63,7 +63,7 @@ class LeaderPlacementTest {
           '1 2 3',   '1',     '2',   '3',     none
           '1 2 3',   '1 2 3', '',    '',      none
           """)
-  void theFirstAssignedLiveReplicaLeadsThatHasEveryCommittedRecord(
+  void electsFirstLiveReplicaWithAllCommittedRecords(
       String replicas, String isr, String elr, String live, String chosen) {
     OptionalInt expected =
         chosen.equals("none") ? OptionalInt.empty() : OptionalInt.of(Integer.parseInt(chosen));
@@ -71,7 +71,7 @@ class LeaderPlacementTest {
   }
 
   @Test
-  void anEmergencyGrantsTheSetToThePlaceWhereShardingPutsItsEntity() {
+  void failoverGrantsSetToNodeWhereShardingPlacesItsEntity() {
     for (List<Integer> replicas :
         List.of(List.of(0, 1, 2), List.of(1, 2, 0), List.of(2, 1, 0), List.of(2, 0, 1))) {
       for (int dead = 0; dead < 3; dead++) {
@@ -117,9 +117,12 @@ class LeaderPlacementTest {
     assertThat(LeaderPlacement.place(group.image(), 999, Set.of(0, 1))).isEmpty();
   }
 
-  /** Regions asked for the shards of such sets for good, and could not end. */
+  /**
+   * Regression test: shard regions requested the shards of such sets indefinitely and could not
+   * terminate.
+   */
   @Test
-  void theEntityOfASetThatIsGoneGoesToAnyLiveNodeAndEndsThere() {
+  void entityOfRemovedSetIsPlacedOnAnyLiveNodeAndStops() {
     MetadataFixture group = MetadataFixture.withNodes(3);
     group.create(MetadataFixture.topic("t", Map.of(0, List.of(0, 1, 2))));
     int gone = group.image().next().replicaSetId() - 1;
@@ -155,7 +158,7 @@ class LeaderPlacementTest {
   }
 
   @Test
-  void setsThatAreGoneAreGivenUpAFewAtATime() {
+  void releasesRemovedSetsInSmallBatches() {
     MetadataFixture group = MetadataFixture.withNodes(1);
     Set<Integer> gone = Set.of(100, 101, 102, 103, 104);
     Map<Integer, Set<Integer>> placed = Map.of(0, gone);
@@ -178,7 +181,10 @@ class LeaderPlacementTest {
         .hasSize(4);
   }
 
-  /** Node 1 leads, as node 0, which is preferred and in sync, has just come back. */
+  /**
+   * Returns a cluster in which node 1 leads because node 0, which is preferred and in sync, has
+   * just restarted.
+   */
   private static MetadataFixture preferredIsBack() {
     MetadataFixture group = MetadataFixture.withNodes(2);
     group.create(MetadataFixture.topic("t", Map.of(0, List.of(0, 1))));

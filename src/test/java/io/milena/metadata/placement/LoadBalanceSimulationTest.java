@@ -24,9 +24,9 @@ import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 
 /**
- * The planner over the rules of the metadata group, each run from one seed: loads that drift, nodes
- * that die and come back, partitions that are reassigned, planners that begin anew, decisions that
- * arrive late; then all is well and the loads are constant. {@code -Dmilena.seeds=N} runs more.
+ * Simulates the planner with the real metadata rules, one run per seed. Loads drift, nodes fail and
+ * restart, partitions are reassigned, planners restart and decisions arrive late. Then the faults
+ * stop and the loads stay constant. Use {@code -Dmilena.seeds=N} to run more seeds.
  */
 class LoadBalanceSimulationTest {
 
@@ -34,11 +34,11 @@ class LoadBalanceSimulationTest {
   private static final int STORMY_LOOKS = 250;
   private static final int CALM_LOOKS = 800;
 
-  /** Looks at the end in which nothing may move any more. */
+  /** The number of final planner checks during which no leader may move. */
   private static final int REST_LOOKS = 200;
 
   @Test
-  void leadersFollowTheLoadAndComeToRest() {
+  void leadersFollowLoadAndConverge() {
     int moves = 0;
     int accepted = 0;
     for (long seed : SEEDS) {
@@ -53,7 +53,7 @@ class LoadBalanceSimulationTest {
       accepted += run.accepted;
     }
     if (!Seeds.isReplay()) {
-      // Leaders must move at all, and most moves must be useful.
+      // Some leaders must move, and most moves must be useful.
       assertThat(accepted).isGreaterThan(SEEDS.size());
       assertThat(accepted * 2).isGreaterThan(moves);
     }
@@ -68,7 +68,7 @@ class LoadBalanceSimulationTest {
     }
   }
 
-  /** A decision on its way, and the loads that it was made for. */
+  /** An in-flight decision and the loads on which it was based. */
   private record Late(LoadBalance.Move move, Map<Integer, Long> decidedFor) {}
 
   private static final class Run {
@@ -99,7 +99,7 @@ class LoadBalanceSimulationTest {
       drift(true);
     }
 
-    /** What a set does; a few sets do most of it. */
+    /** Varies the load of the replica sets. A few sets carry most of the load. */
     private void drift(boolean all) {
       for (ReplicaSetImage set : sets()) {
         if (all || !loads.containsKey(set.id()) || random.nextInt(40) == 0) {
@@ -153,7 +153,7 @@ class LoadBalanceSimulationTest {
       assertNothingBetterIsNear();
     }
 
-    /** New sets begin to have load, those that are there keep theirs. */
+    /** Assigns load to new replica sets and leaves the load of existing sets unchanged. */
     private void drift0() {
       sets().forEach(set -> loads.putIfAbsent(set.id(), (long) random.nextInt(100_000)));
     }
@@ -211,7 +211,7 @@ class LoadBalanceSimulationTest {
               false));
     }
 
-    /** One look, and what sharding and the metadata group make of it. */
+    /** Runs one planner check and lets sharding and the metadata quorum act on the result. */
     private void step(boolean sharding) {
       look++;
       if (sharding) {
@@ -227,7 +227,7 @@ class LoadBalanceSimulationTest {
       }
     }
 
-    /** When leader and placement of a set were last seen to change. */
+    /** Records when the leader and placement of each set last changed. */
     private void noteChanges() {
       for (ReplicaSetImage set : sets()) {
         List<Integer> now = List.of(set.leader(), set.placedLeader());
@@ -267,7 +267,7 @@ class LoadBalanceSimulationTest {
       }
     }
 
-    /** Sharding moves entities to where the rule wants them: some now, some later. */
+    /** Moves entities to their target nodes as sharding would, some now and some later. */
     private void shard() {
       for (ReplicaSetImage set : sets()) {
         OptionalInt chosen = LeaderPlacement.choose(group.image(), set.id());
@@ -286,7 +286,10 @@ class LoadBalanceSimulationTest {
       }
     }
 
-    /** No single move off the hottest node would be worth it, where that node is too hot. */
+    /**
+     * Asserts that, if the busiest node is overloaded, no single move away from it would be
+     * worthwhile.
+     */
     private void assertNothingBetterIsNear() {
       Map<Integer, Long> nodes = nodeLoads();
       double mean = nodes.values().stream().mapToLong(Long::longValue).average().orElseThrow();

@@ -40,7 +40,7 @@ class LoadBalanceTest {
     return move;
   }
 
-  /** Sharding moves the set to where it is wanted. */
+  /** Moves the set to its target node, as sharding would. */
   private void follow(String topic) {
     ReplicaSetImage set = group.setOf(topic, 0);
     assertThat(set.wantedLeader()).isNotEqualTo(set.leader());
@@ -64,10 +64,10 @@ class LoadBalanceTest {
   }
 
   @Test
-  void theHottestNodeGivesASetToAReplicaThatHasLess() {
+  void busiestNodeHandsSetToLessLoadedReplica() {
     LoadBalance.Move move = placeB();
     assertThat(move.setId()).isEqualTo(group.setOf("b", 0).id());
-    // Node 1 has nothing to do either, and a smaller id, but 2 comes first in the assignment.
+    // Node 1 is also idle and has a smaller ID, but node 2 comes first in the assignment.
     assertThat(move.nodeId()).isEqualTo(2);
     assertThat(move.reason())
         .isEqualTo(
@@ -101,13 +101,13 @@ class LoadBalanceTest {
     load("a", MUCH);
     load("b", MUCH / 2);
     assertThat(look(100)).get().extracting(LoadBalance.Move::nodeId).isEqualTo(1);
-    // It is back, but not in sync.
+    // The node has restarted but is not in sync.
     group.start(2, Optional.empty());
     assertThat(look(LoadBalance.SUSTAINED_LOOKS).orElseThrow().nodeId()).isEqualTo(1);
   }
 
   @Test
-  void aSetGoesBackOnceTheLoadIsGone() {
+  void setReturnsToPreferredLeaderWhenLoadEnds() {
     placeB();
     load("a", 0);
     load("b", 0);
@@ -122,7 +122,7 @@ class LoadBalanceTest {
   }
 
   @Test
-  void aSetGoesBackWhenItsPreferredReplicaWouldHaveLess() {
+  void setReturnsWhenPreferredReplicaWouldHaveLessLoad() {
     placeB();
     load("a", 0);
     load("c", 0);
@@ -131,7 +131,7 @@ class LoadBalanceTest {
   }
 
   @Test
-  void switchedOffItUndoesWhatWasPlaced() {
+  void disablingBalancingRevertsPlacements() {
     placeB();
     planner = new LoadBalance(false);
     LoadBalance.Move back = look(1).orElseThrow();
@@ -141,7 +141,7 @@ class LoadBalanceTest {
   }
 
   @Test
-  void whatIsNotOfThisMomentIsRefused() {
+  void rejectsStalePlacement() {
     ReplicaSetImage set = group.setOf("a", 0);
     assertThat(place(set, 1, set.leaderEpoch(), set.partitionEpoch() + 1))
         .isEqualTo(Errors.INVALID_UPDATE_VERSION);
@@ -163,7 +163,7 @@ class LoadBalanceTest {
   }
 
   @Test
-  void aPreferredElectionEndsIt() {
+  void preferredElectionClearsPlacement() {
     placeB();
     group.submit(
         new MetadataCommand.ElectLeaders(false, Optional.of(List.of(new TopicPartition("b", 0)))));
@@ -174,7 +174,7 @@ class LoadBalanceTest {
   }
 
   @Test
-  void anEmergencyGoesByTheOrderAndComesBackToThePlacedLeader() {
+  void failoverFollowsAssignmentOrderAndReturnsToPlacedLeader() {
     placeB();
     group.fence(2);
     assertThat(group.setOf("b", 0).leader()).isZero();
@@ -193,7 +193,9 @@ class LoadBalanceTest {
         .containsExactly(set.id());
   }
 
-  /** Partitions that come back to a set must find it led as they are: both by the preferred one. */
+  /**
+   * Partitions can rejoin a set only if both have the same leader, which is the preferred replica.
+   */
   @Test
   void partitionsComeBackToASetThatIsPlaced() {
     placeB();

@@ -18,7 +18,7 @@ class ElectionTest {
 
   /** Section 5.2. */
   @Test
-  void followerCampaignsAfterSilenceAndNotBefore() {
+  void followerCampaignsOnlyAfterElectionTimeout() {
     var group = RaftGroup.ofVoters(1, 2, 3);
     group.elect(3);
     group.drain();
@@ -31,9 +31,12 @@ class ElectionTest {
     assertThat(group.sent(Message.PreVoteRequest.class)).isNotEmpty();
   }
 
-  /** All servers were started: the first voter asks at once, the others would ask after it. */
+  /**
+   * When all servers have just started, the first voter requests votes immediately, before the
+   * others.
+   */
   @Test
-  void startedServersNeedNoSilenceToElectOne() {
+  void freshlyStartedServersElectLeaderWithoutTimeout() {
     var group = RaftGroup.ofVoters(1, 2, 3);
 
     group.deliverAll();
@@ -43,7 +46,10 @@ class ElectionTest {
     assertThat(group.core(3).leaderId()).isEqualTo(1);
   }
 
-  /** One server was started: it asks, is refused, disturbs nobody and hears of the leader. */
+  /**
+   * A single restarted server requests votes, is rejected without disrupting the quorum, and
+   * discovers the leader.
+   */
   @Test
   void aRestartedServerLetsTheLeaderKnowThatItIsBack() {
     var group = RaftGroup.ofVoters(1, 2, 3);
@@ -64,9 +70,9 @@ class ElectionTest {
         .containsOnly(epoch);
   }
 
-  /** Section 5.2: a vote is durable before the answer leaves. */
+  /** Section 5.2: a vote is durable before the response is sent. */
   @Test
-  void voteIsPersistedByTheEffectsThatCarryTheAnswer() {
+  void voteIsPersistedByEffectsThatCarryResponse() {
     var core = RaftGroup.ofVoters(1, 2, 3).core(2);
 
     Effects effects =
@@ -77,7 +83,7 @@ class ElectionTest {
         .containsExactly(new Envelope(1, new Message.VoteResponse(1, true)));
   }
 
-  /** Section 5.2: one vote an epoch, also after a restart. */
+  /** Section 5.2: a server votes once per epoch, even across a restart. */
   @Test
   void secondCandidateOfAnEpochGetsNoVoteEvenAfterARestart() {
     var group = RaftGroup.ofVoters(1, 2, 3);
@@ -114,7 +120,10 @@ class ElectionTest {
     }
   }
 
-  /** It has not voted in this epoch, so nothing keeps it from it; nor does it stand any more. */
+  /**
+   * A pre-candidate has not voted in this epoch, so it may grant its vote. It then stops
+   * campaigning.
+   */
   @Test
   void preCandidateVotesForACandidateOfItsEpoch() {
     var group = RaftGroup.ofVoters(1, 2, 3);
@@ -132,7 +141,7 @@ class ElectionTest {
 
   /** Thesis, section 9.6. */
   @Test
-  void serverThatWasCutOffComesBackWithoutANewEpoch() {
+  void partitionedServerRejoinsWithoutNewEpoch() {
     var group = RaftGroup.ofVoters(1, 2, 3);
     group.elect(1);
     int epoch = group.core(1).epoch();
@@ -152,7 +161,7 @@ class ElectionTest {
 
   /** Thesis, section 4.2.3. */
   @Test
-  void whoHearsItsLeaderIsNotMovedByACandidate() {
+  void followerWithActiveLeaderIgnoresCandidate() {
     var group = RaftGroup.ofVoters(1, 2, 3);
     group.elect(1);
     int epoch = group.core(2).epoch();
@@ -177,9 +186,12 @@ class ElectionTest {
     assertThat(group.core(1).isLeader()).isFalse();
   }
 
-  /** The heartbeats of a leader that hears nobody do not keep the others from electing another. */
+  /**
+   * Heartbeats from a leader that receives no messages do not prevent the others from electing a
+   * new leader.
+   */
   @Test
-  void leaderThatIsHeardButHearsNobodyIsReplacedWithinOneElectionTimeout() {
+  void leaderThatSendsButCannotReceiveIsReplacedWithinOneElectionTimeout() {
     var group = RaftGroup.ofVoters(1, 2, 3);
     group.elect(1);
     group.deafen(1);
@@ -196,9 +208,9 @@ class ElectionTest {
     assertThat(group.core(2).isLeader() || group.core(3).isLeader()).isTrue();
   }
 
-  /** Architecture, section 2: a process that is gone for certain. */
+  /** Architecture, section 2: the leader's process is known to have crashed. */
   @Test
-  void goneLeaderIsReplacedWithoutATick() {
+  void crashedLeaderIsReplacedWithoutATick() {
     var group = RaftGroup.ofVoters(1, 2, 3);
     group.elect(1);
     group.cutOff(1);
@@ -212,7 +224,7 @@ class ElectionTest {
   }
 
   @Test
-  void goneLeaderIsReplacedEvenIfOthersLearnOfItLate() {
+  void crashedLeaderIsReplacedEvenIfOthersLearnOfItLate() {
     var group = RaftGroup.ofVoters(1, 2, 3);
     group.elect(1);
     group.cutOff(1);
@@ -242,7 +254,7 @@ class ElectionTest {
     assertThat(group.core(1).leaderId()).isEqualTo(3);
   }
 
-  /** A leader knows at any moment who is there, also just after it has checked its majority. */
+  /** A leader always knows which servers are reachable, even immediately after its quorum check. */
   @Test
   void leadershipCanBeHandedOverAtAnyTick() {
     for (int ticks = 0; ticks < 25; ticks++) {
@@ -262,7 +274,7 @@ class ElectionTest {
   }
 
   @Test
-  void handOverToADeadServerIsGivenUp() {
+  void abortsHandOverToDeadServer() {
     var group = RaftGroup.ofVoters(1, 2, 3);
     group.elect(1);
     group.cutOff(3);
@@ -278,7 +290,7 @@ class ElectionTest {
   }
 
   @Test
-  void proposalElsewhereIsRefusedWithTheLeader() {
+  void nonLeaderRejectsProposalAndNamesLeader() {
     var group = RaftGroup.ofVoters(1, 2, 3);
     group.elect(1);
 

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 class MembershipTest {
 
   @Test
-  void groupOfOneGrowsToThreeAndLosesItsFirst() {
+  void singleVoterGrowsToThreeAndRemovesFirstVoter() {
     var group = RaftGroup.ofVoters(1);
     for (int nodeId : new int[] {2, 3}) {
       group.add(RaftGroup.config(nodeId), DurableState.initial(Membership.EMPTY));
@@ -27,14 +27,15 @@ class MembershipTest {
 
     change(group, 1, new MembershipChange.Remove(1));
 
-    // Section 4.2.2: the leader that removed itself hands over; nobody had to wait.
+    // Section 4.2.2: a leader that removes itself transfers leadership, so no election timeout is
+    // needed.
     assertThat(group.core(1).isLeader()).isFalse();
     assertThat(group.core(2).isLeader() || group.core(3).isLeader()).isTrue();
     assertThat(group.core(2).membership()).isEqualTo(Membership.ofVoters(2, 3));
   }
 
   @Test
-  void learnerFollowsAndCountsForNothing() {
+  void learnerReplicatesButDoesNotCountTowardMajority() {
     var group = RaftGroup.ofVoters(1, 2);
     group.add(RaftGroup.config(3), DurableState.initial(Membership.EMPTY));
     group.elect(1);
@@ -79,7 +80,7 @@ class MembershipTest {
   }
 
   @Test
-  void lastVoterStays() {
+  void lastVoterCannotBeRemoved() {
     var group = RaftGroup.ofVoters(1);
 
     assertThat(refusal(group, new MembershipChange.Remove(1)))

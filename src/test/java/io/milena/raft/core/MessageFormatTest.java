@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** {@link RaftCodec} reads what it wrote, and nothing else. */
+/** Tests that {@link RaftCodec} reads its own output and rejects malformed input. */
 class MessageFormatTest {
   private static final Membership MEMBERSHIP = new Membership(Set.of(1, 2), Set.of(3));
   private static final LogPosition POSITION = new LogPosition(7, 3);
@@ -50,7 +50,7 @@ class MessageFormatTest {
 
   @ParameterizedTest
   @MethodSource("messages")
-  void messageIsReadAsItWasWritten(Message message) {
+  void messageRoundTrips(Message message) {
     assertThat(copy(out -> RaftCodec.write(out, message), RaftCodec::readMessage))
         .isEqualTo(message);
   }
@@ -62,7 +62,7 @@ class MessageFormatTest {
   }
 
   @Test
-  void persistIsReadAsItWasWritten() {
+  void persistRoundTrips() {
     var full =
         new Persist(
             5,
@@ -78,7 +78,7 @@ class MessageFormatTest {
   }
 
   @Test
-  void whatIsCutOffIsRefused() {
+  void rejectsTruncatedInput() {
     BytesWriter out = new BytesWriter();
     RaftCodec.write(out, new Message.AppendRequest(4, POSITION, ENTRIES, 6));
     byte[] bytes = out.toByteArray();

@@ -21,7 +21,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** A group with perfect disks and a network that a test holds in its hands. */
+/** A Raft group with fault-free disks and a network that the test controls. */
 final class RaftGroup {
   private static final int TICKS_MAX = 1_000;
 
@@ -35,7 +35,7 @@ final class RaftGroup {
   private final Set<Integer> cutOff = new HashSet<>();
   private final Set<Integer> deaf = new HashSet<>();
 
-  /** A message on its way. */
+  /** An in-flight message. */
   record Sent(int from, int to, Message message) {}
 
   static RaftGroup ofVoters(Integer... voters) {
@@ -98,7 +98,10 @@ final class RaftGroup {
     }
   }
 
-  /** Delivers everything, and what comes of it, except to and from servers that are cut off. */
+  /**
+   * Delivers all messages, including those sent in response, except to and from partitioned
+   * servers.
+   */
   void deliverAll() {
     while (!network.isEmpty()) {
       Sent sent = network.removeFirst();
@@ -113,7 +116,7 @@ final class RaftGroup {
     }
   }
 
-  /** Takes what is on the network away. */
+  /** Removes and returns all in-flight messages. */
   List<Sent> drain() {
     var all = List.copyOf(network);
     network.clear();
@@ -124,7 +127,7 @@ final class RaftGroup {
     cutOff.addAll(Arrays.asList(nodeIds));
   }
 
-  /** A one-way cut: the others hear the server, which hears nobody. */
+  /** Creates a one-way partition in which the server can send messages but not receive them. */
   void deafen(int nodeId) {
     deaf.add(nodeId);
   }
@@ -154,7 +157,7 @@ final class RaftGroup {
     return installed.get(nodeId);
   }
 
-  /** Everything that was ever sent, of one kind. */
+  /** Returns all messages of the given type that have been sent. */
   <M extends Message> List<M> sent(Class<M> kind) {
     return history.stream().map(Sent::message).filter(kind::isInstance).map(kind::cast).toList();
   }

@@ -10,18 +10,21 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Groups of one to five servers under every fault there is, checked after every step.
+ * Simulates groups of one to five servers under all fault types and checks the invariants after
+ * every step.
  *
  * <p>{@link Seeds} describes how to run more seeds and how to replay one.
  */
 class RaftSimulationTest {
   private static final List<Long> SEEDS = Seeds.range(6_000);
 
-  /** How many seeds a planted bug may live through; each is found within a few dozen. */
+  /**
+   * The maximum number of seeds that an injected bug may survive. Each is found within a few dozen.
+   */
   private static final int SEEDS_PER_BUG = 2_000;
 
   @Test
-  void everySeedKeepsItsPromisesAndHeals() {
+  void everySeedPreservesInvariantsAndRecovers() {
     var happened = SimulatedCluster.Happened.NOTHING;
     for (long seed : SEEDS) {
       happened = happened.plus(simulate(seed, ShellFault.NONE));

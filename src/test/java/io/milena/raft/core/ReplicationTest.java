@@ -39,10 +39,11 @@ class ReplicationTest {
   }
 
   /**
-   * An older copy of its directory was put back; it failed at every heartbeat, and never came up.
+   * Regression test: a server restored from an older copy of its directory failed on every
+   * heartbeat and never started.
    */
   @Test
-  void serverWhoseDiskHasForgottenEntriesSaysSo() {
+  void serverReportsEntriesLostFromItsDisk() {
     var config = RaftConfig.defaults(2);
     var server = new RaftCore(config, DurableState.initial(Membership.ofVoters(1, 2)), 1);
     server.start();
@@ -65,7 +66,10 @@ class ReplicationTest {
     assertThat(group.applied(1)).isEmpty();
   }
 
-  /** Section 5.3, figure 7: what a deposed leader wrote is replaced; back-off goes by epochs. */
+  /**
+   * Section 5.3, figure 7: the entries of a deposed leader are replaced, backtracking one epoch at
+   * a time.
+   */
   @Test
   void divergentTailIsReplacedInFewRounds() {
     var group = RaftGroup.ofVoters(1, 2, 3);
@@ -90,7 +94,10 @@ class ReplicationTest {
     assertThat(group.sent(Message.AppendRejected.class)).hasSizeLessThanOrEqualTo(3);
   }
 
-  /** Section 5.4.2, figure 8: an entry of an earlier epoch is not committed by being counted. */
+  /**
+   * Section 5.4.2, figure 8: an entry of an earlier epoch is not committed by counting its
+   * replicas.
+   */
   @Test
   void earlierEpochIsCommittedOnlyWithAnEntryOfThisOne() {
     var leader = leaderWithOldEntry();
@@ -115,7 +122,7 @@ class ReplicationTest {
   }
 
   @Test
-  void slowFollowerHasAFewMessagesOutAndNoMore() {
+  void limitsInFlightMessagesToSlowFollower() {
     var group = RaftGroup.ofVoters(1, 2, 3);
     group.elect(1);
     group.deliverAll();
@@ -133,7 +140,7 @@ class ReplicationTest {
   }
 
   @Test
-  void lostMessagesAreMadeGoodByHeartbeats() {
+  void heartbeatsRecoverLostMessages() {
     var group = RaftGroup.ofVoters(1, 2, 3);
     group.elect(1);
     for (int value = 1; value <= 10; value++) {
@@ -151,7 +158,7 @@ class ReplicationTest {
   }
 
   @Test
-  void proposalsAreRefusedWhileTooMuchIsUncommitted() {
+  void rejectsProposalsWhileTooMuchIsUncommitted() {
     var group = RaftGroup.ofVoters(1, 2, 3);
     group.elect(1);
     group.cutOff(2, 3);
@@ -211,7 +218,7 @@ class ReplicationTest {
   }
 
   @Test
-  void leaderThatIsCutOffServesNoRead() {
+  void partitionedLeaderServesNoReads() {
     var group = RaftGroup.ofVoters(1, 2, 3);
     group.elect(1);
     group.cutOff(1);
@@ -224,7 +231,7 @@ class ReplicationTest {
   }
 
   @Test
-  void readThatNobodyAnswersIsRefused() {
+  void rejectsUnconfirmedRead() {
     var group = RaftGroup.ofVoters(1, 2, 3);
     group.elect(1);
     group.step(2, new Input.ReadIndex(20));

@@ -11,25 +11,26 @@ import java.util.Objects;
 import java.util.TreeMap;
 
 /**
- * Sees every step of every server and throws where the group breaks a promise of Raft's figure 3.
+ * Observes every step of every server and throws if a safety property in figure 3 of the Raft paper
+ * is violated.
  */
 final class SafetyChecker {
   /** An entry as its epoch's leader wrote it, with the epoch of the one before it. */
   private record Written(EntryPayload payload, int previousEpoch) {}
 
-  /** A committed entry and the epoch in which a server first said so. */
+  /** A committed entry and the epoch in which a server first reported it as committed. */
   private record Committed(Entry entry, int inEpoch, long stateHash) {}
 
   private final Map<Integer, Integer> leaderByEpoch = new HashMap<>();
 
-  /** The epoch that each server led last in this life. */
+  /** The last epoch that each server led in its current incarnation. */
   private final Map<Integer, Integer> ledByServer = new HashMap<>();
 
   private final Map<LogPosition, Written> written = new HashMap<>();
   private final TreeMap<Long, Committed> committed = new TreeMap<>();
   private final Map<Integer, Long> commitIndexByServer = new HashMap<>();
 
-  /** Largest index known to be committed by anyone. */
+  /** Returns the largest index that any server knows to be committed. */
   long committedIndex() {
     return committed.isEmpty() ? 0 : committed.lastKey();
   }
@@ -44,13 +45,13 @@ final class SafetyChecker {
         .count();
   }
 
-  /** Forgets what is only true during one life of a process. */
+  /** Clears the state that applies only to one incarnation of a server. */
   void onRestart(int nodeId) {
     commitIndexByServer.remove(nodeId);
     ledByServer.remove(nodeId);
   }
 
-  /** To be called after every step, with the effects that came of it. */
+  /** Checks a server and the resulting effects. This must be called after every step. */
   void afterStep(RaftCore core, Effects effects) {
     core.checkInvariants();
     if (core.isLeader()
@@ -64,10 +65,10 @@ final class SafetyChecker {
   }
 
   /**
-   * To be called when entries have reached a disk. What never did was never shown to anybody: a
-   * sole voter that crashes before may use its epoch again.
+   * Records entries that have reached a disk. Unwritten entries were never visible to other
+   * servers, so a sole voter that crashes before the write may reuse its epoch.
    *
-   * @param previousEpoch of the entry before the first
+   * @param previousEpoch the epoch of the entry that precedes the first one
    */
   void afterWrite(int nodeId, List<Entry> entries, int previousEpoch) {
     int before = previousEpoch;
@@ -83,7 +84,10 @@ final class SafetyChecker {
     }
   }
 
-  /** What the state machine must be once it has applied everything up to an index. */
+  /**
+   * Returns the expected hash of the state machine after it has applied all entries up to the
+   * index.
+   */
   long stateHashAt(long index) {
     return index == 0 ? 0 : Objects.requireNonNull(committed.get(index)).stateHash();
   }
@@ -93,8 +97,8 @@ final class SafetyChecker {
   }
 
   /**
-   * To be called when the vote and the first entry of a leader are durable. A sole voter leads
-   * before that, but nobody can know.
+   * Records that a leader's vote and first entry are durable. A sole voter leads before that, but
+   * no other server can observe it.
    */
   void afterLeading(int nodeId, int epoch) {
     Integer known = leaderByEpoch.putIfAbsent(epoch, nodeId);
@@ -143,7 +147,7 @@ final class SafetyChecker {
     }
   }
 
-  /** A promise that was broken. */
+  /** Thrown when a safety property is violated. */
   static final class SafetyViolation extends RuntimeException {
     SafetyViolation(String message) {
       super(message);

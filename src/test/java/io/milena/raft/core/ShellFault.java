@@ -1,16 +1,16 @@
 package io.milena.raft.core;
 
-/** Bugs that can be planted into the simulated shell, to prove that the checkers see them. */
+/** Bugs that can be injected into the simulated shell to verify that the checkers detect them. */
 enum ShellFault {
   NONE,
   /** Votes and epochs are not written to disk. */
   FORGETS_VOTES,
-  /** Messages leave before what they promise is durable. */
+  /** Messages are sent before the state that they depend on is durable. */
   SENDS_BEFORE_PERSISTING,
-  /** Every vote is given, to whoever asks. */
+  /** Every vote request is granted. */
   GRANTS_EVERY_VOTE,
-  /** Followers say they have appended what they refused. */
+  /** Followers acknowledge entries that they rejected. */
   ACKNOWLEDGES_WHAT_IT_REJECTED,
-  /** A leader answers reads from what it has, without asking whether it still leads. */
+  /** A leader serves reads from its local state without confirming that it is still the leader. */
   READS_WITHOUT_ASKING
 }

@@ -18,9 +18,9 @@ import java.util.Set;
 import java.util.SplittableRandom;
 
 /**
- * A group of servers in virtual time whose every fault follows from one seed: lost, late, doubled
- * and reordered messages, one-way cuts, pauses, crashes with the unflushed tail lost, failed
- * writes, clock jumps, changes of the group, hand-overs and snapshots.
+ * Simulates a group of servers in virtual time. One seed determines all faults: lost, delayed,
+ * duplicated and reordered messages, one-way partitions, pauses, crashes that lose the unflushed
+ * tail, failed writes, clock jumps, membership changes, leadership transfers and snapshots.
  */
 final class SimulatedCluster {
   private static final int TICK = 10;
@@ -52,10 +52,10 @@ final class SimulatedCluster {
 
   private record Link(int from, int to) {}
 
-  /** Something that will happen. */
+  /** A scheduled event. */
   private record Event(long time, long order, Object what, Runnable action) {}
 
-  /** How bad it is, in thousandths, for this seed. */
+  /** The fault rates for this seed, in thousandths. */
   private record Rates(int loss, int duplication, int delayMax, int crash, int cut, int pause) {}
 
   SimulatedCluster(long seed, ShellFault fault) {
@@ -85,7 +85,10 @@ final class SimulatedCluster {
     }
   }
 
-  /** Runs until the group has broken a promise, or was healed and works again. */
+  /**
+   * Runs until an invariant is violated, or until the faults have stopped and the group has
+   * recovered.
+   */
   void run() {
     try {
       servers.forEach(SimulatedServer::start);
@@ -101,7 +104,10 @@ final class SimulatedCluster {
     }
   }
 
-  /** What happened in this run: a simulation in which nothing happens proves nothing. */
+  /**
+   * Returns the event counts of this run, so that a test can verify that the run exercised the
+   * group.
+   */
   Happened happened() {
     return new Happened(
         eventCount,
@@ -161,7 +167,7 @@ final class SimulatedCluster {
             return;
           }
           if (isFailing && !isHealed) {
-            // A server that cannot write must not go on.
+            // A server that cannot write must stop.
             crash(server);
           } else {
             unlessPaused(server, server::flushed);
@@ -350,7 +356,7 @@ final class SimulatedCluster {
     }
   }
 
-  /** Liveness: one leader, and what is proposed to it is applied by every member. */
+  /** Checks liveness: a single leader emerges, and every member applies what is proposed to it. */
   private void runUntilAllAgree() {
     long deadline = now + HEALING_TIME_MAX;
     while (now < deadline) {
@@ -388,7 +394,7 @@ final class SimulatedCluster {
     now = time;
   }
 
-  /** A paused process does nothing now, and everything that came meanwhile when it goes on. */
+  /** Runs the action now, or defers it until the server resumes if the server is paused. */
   private void unlessPaused(SimulatedServer server, Runnable action) {
     int life = server.life;
     if (server.pausedUntil <= now) {

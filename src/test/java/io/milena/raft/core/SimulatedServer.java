@@ -15,8 +15,8 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 
 /**
- * A process with a disk: carries out effects in order, one flush at a time, applies without waiting
- * for that, and forgets everything but the disk when it crashes.
+ * A simulated process with a disk. It executes effects in order, one flush at a time, and applies
+ * entries without waiting for the flush. A crash loses all state that is not on the disk.
  */
 final class SimulatedServer {
   private static final int SNAPSHOT_PADDING_BYTES = 50;
@@ -29,8 +29,8 @@ final class SimulatedServer {
   private final ArrayDeque<Todo> todo = new ArrayDeque<>();
 
   /**
-   * @param previousEpoch of the entry before those to persist
-   * @param ledEpoch that this server led after the step, or {@link #NONE}
+   * @param previousEpoch the epoch of the entry that precedes those to persist
+   * @param ledEpoch the epoch that this server led after the step, or {@link #NONE}
    */
   private record Todo(Effects effects, int previousEpoch, int ledEpoch) {
     static final int NONE = 0;
@@ -39,7 +39,7 @@ final class SimulatedServer {
   private Optional<RaftCore> core = Optional.empty();
   private boolean isFlushing;
 
-  /** Tells events of an earlier life apart. */
+  /** The incarnation number, which identifies events from before a restart. */
   int life;
 
   long pausedUntil;
@@ -80,7 +80,7 @@ final class SimulatedServer {
     carryOut(started, started.start());
   }
 
-  /** Kills the process. Of what was being written, some may have reached the disk. */
+  /** Kills the process. Some of the in-flight writes may have reached the disk. */
   void crash() {
     life++;
     if (isFlushing && random.nextInt(3) == 0) {
@@ -102,7 +102,7 @@ final class SimulatedServer {
     }
   }
 
-  /** The flush that was under way is through. */
+  /** Completes the flush that is in progress. */
   void flushed() {
     Todo done = todo.removeFirst();
     write(done);

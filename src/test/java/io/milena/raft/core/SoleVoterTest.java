@@ -16,7 +16,7 @@ import io.milena.raft.ReadOutcome;
 import io.milena.raft.Snapshot;
 import org.junit.jupiter.api.Test;
 
-/** A group of one does not wait for anybody but its disk. */
+/** Tests that a sole voter waits only for its own disk. */
 class SoleVoterTest {
   private static final long SEED = 7;
 
