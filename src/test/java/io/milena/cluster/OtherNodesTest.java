@@ -37,7 +37,7 @@ class OtherNodesTest {
     assertThat(noneStays).isDone();
 
     metadata.start(life(2, 2));
-    assertThat(noneStays).as("who comes back cannot take over either").isDone();
+    assertThat(noneStays).as("a restarting node cannot take over either").isDone();
   }
 
   @Test

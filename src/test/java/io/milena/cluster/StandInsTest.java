@@ -67,7 +67,7 @@ class StandInsTest {
     CompletableFuture<Void> ready = whenReady();
     assertThat(ready).isNotDone();
     joins(set, 2, 1);
-    assertThat(ready).as("one of two is all there can be without this node").isDone();
+    assertThat(ready).as("only one of two replicas can remain without this node").isDone();
   }
 
   @Test

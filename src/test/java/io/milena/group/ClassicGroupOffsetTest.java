@@ -168,7 +168,7 @@ class ClassicGroupOffsetTest {
     assertThat(it.group.hasSomethingToExpire(it.now())).isTrue();
     it.run(it.group.expire(it.now()));
     assertThat(it.committed()).isEqualTo(-1);
-    assertThat(it.group.exists()).as("with its last offset the group goes").isFalse();
+    assertThat(it.group.exists()).as("the group is removed with its last offset").isFalse();
     assertThat(it.log.getLast()).isEqualTo(new GroupRecord.GroupForgotten("g"));
   }
 

@@ -29,7 +29,7 @@ class GroupStatusTest {
     it.join(first);
     it.sync(first, 2, Map.of(first, new byte[] {1, 2, 3}));
     it.sync(second, 2, Map.of());
-    assertThat(status().readers()).as("of an assignment that is none").isEmpty();
+    assertThat(status().readers()).as("the assignment is not valid").isEmpty();
     it.advance(GroupHarness.SESSION_MS);
     assertThat(status().rebalances())
         .extracting(GroupStatus.Cause::what)

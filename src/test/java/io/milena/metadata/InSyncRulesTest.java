@@ -79,7 +79,9 @@ class InSyncRulesTest {
     assertAccepted(group, change(group, 0, 1));
     assertThat(group.setOf("t", 0).elr()).isEmpty();
     assertAccepted(group, change(group, 0));
-    assertThat(group.setOf("t", 0).elr()).as("2 left when 2 were enough").containsExactly(1);
+    assertThat(group.setOf("t", 0).elr())
+        .as("node 2 left while the ISR still met the minimum")
+        .containsExactly(1);
     assertAccepted(group, change(group, 0, 2));
     assertThat(group.setOf("t", 0).elr()).isEmpty();
   }
@@ -208,7 +210,7 @@ class InSyncRulesTest {
     int partitionEpoch = group.setOf("t", 0).partitionEpoch();
     group.create(MetadataFixture.topic("v", Map.of(0, List.of(0, 1, 2))));
     assertThat(group.setOf("t", 0).partitionEpoch())
-        .as("nobody is missing who could be proposed")
+        .as("no missing replica could be added to the ISR")
         .isEqualTo(partitionEpoch);
   }
 }

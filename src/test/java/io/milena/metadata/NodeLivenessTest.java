@@ -81,7 +81,9 @@ class NodeLivenessTest {
     assertThat(verdicts()).as("a second time").containsExactly(fence(2));
     liveness.see(group.image());
     ticks(25);
-    assertThat(verdicts()).as("it is not young any more").containsExactly(fence(1), fence(2));
+    assertThat(verdicts())
+        .as("the startup grace period has ended")
+        .containsExactly(fence(1), fence(2));
   }
 
   @Test
@@ -120,7 +122,7 @@ class NodeLivenessTest {
     liveness.see(group.image());
     ticks(1, 1, 2);
     ticks(25, 1);
-    assertThat(verdicts()).as("its next life").isEmpty();
+    assertThat(verdicts()).as("the node's next incarnation").isEmpty();
   }
 
   @Test
@@ -146,7 +148,7 @@ class NodeLivenessTest {
     ticks(1, 1, 2);
     assertThat(verdicts()).isEmpty();
     liveness.gone(2, before);
-    assertThat(verdicts()).as("late word of the life before").isEmpty();
+    assertThat(verdicts()).as("a late report about the previous incarnation").isEmpty();
   }
 
   @Test

@@ -453,7 +453,9 @@ class NodeRulesTest {
     group.withNodeConfig(Map.of("min.insync.replicas", "2", "log.durability", "fsync"));
     group.fence(1);
     group.registerAfterCrash(1);
-    assertThat(group.setOf("t", 0).elr()).as("in its last life it was replicated").isEmpty();
+    assertThat(group.setOf("t", 0).elr())
+        .as("its previous incarnation used replicated durability")
+        .isEmpty();
   }
 
   @Test

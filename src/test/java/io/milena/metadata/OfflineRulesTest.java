@@ -63,7 +63,7 @@ class OfflineRulesTest {
     MetadataFixture group = group(4, 0, 1, 2);
     ReplicaSetImage before = group.setOf("t", 0);
     assertThat(report(group, 0, 1, 3, 99).error()).isEqualTo(Errors.NONE);
-    assertThat(group.setOf("t", 0)).as("what is on another disk").isEqualTo(before);
+    assertThat(group.setOf("t", 0)).as("a partition on another disk").isEqualTo(before);
     assertThat(group.setOf("t", 2)).isEqualTo(before);
     ReplicaSetImage offline = group.setOf("t", 1);
     assertThat(group.setOf("t", 3)).as("one set for one report").isEqualTo(offline);
@@ -96,7 +96,7 @@ class OfflineRulesTest {
     assertThat(group.setOf("t", 0).leader()).isEqualTo(0);
     ReplicaSetImage offline = group.setOf("t", 1);
     assertThat(offline.leader()).isEqualTo(ReplicaSetImage.NO_LEADER);
-    assertThat(offline.elr()).as("it has what is committed").containsExactly(0);
+    assertThat(offline.elr()).as("it has all committed records").containsExactly(0);
     restart(group, 0);
     assertThat(group.setOf("t", 1).leader()).isEqualTo(0);
     assertThat(group.setOf("t", 1).detached()).isFalse();
@@ -135,7 +135,7 @@ class OfflineRulesTest {
     report(group, 0, 1);
     assertThat(group.lastRecords()).isEmpty();
     report(group, 2, 0);
-    assertThat(group.lastRecords()).as("no replica of it").isEmpty();
+    assertThat(group.lastRecords()).as("the node is not a replica of the partition").isEmpty();
     MetadataReply.Done stale =
         group.submit(
             new MetadataCommand.ReportOffline(
@@ -203,7 +203,7 @@ class OfflineRulesTest {
     report(alone, 0, true, 0);
     assertThat(alone.setOf("t", 0).leader()).isEqualTo(ReplicaSetImage.NO_LEADER);
     repaired(alone, 0, 0);
-    assertThat(alone.setOf("t", 0).leader()).as("nobody has more").isEqualTo(0);
+    assertThat(alone.setOf("t", 0).leader()).as("no other replica has more records").isEqualTo(0);
     assertThat(alone.setOf("t", 0).detached()).isFalse();
   }
 }

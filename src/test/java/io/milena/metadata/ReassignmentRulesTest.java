@@ -77,7 +77,7 @@ class ReassignmentRulesTest {
     group.catchUp(group.setOf("t", 0), 4);
     ReplicaSetImage done = group.setOf("t", 0);
     assertThat(done.isReassigning()).isFalse();
-    assertThat(done.detached()).as("no other set is like it").isFalse();
+    assertThat(done.detached()).as("no other set has the same replicas").isFalse();
     assertThat(done.replicas()).containsExactly(3, 4, 1);
     assertThat(done.isr()).containsExactlyInAnyOrder(3, 4, 1);
     assertThat(done.leader()).isEqualTo(3);

@@ -80,7 +80,7 @@ class QuotaManagerTest {
             quotas
                 .usage(null, "ana", "", 60_000)
                 .borrow(QuotaType.PRODUCER_BYTE_RATE, 5_000, 60_000))
-        .as("what is borrowed meanwhile adds to it")
+        .as("further usage adds to the debt")
         .isEqualTo(35_000);
   }
 
@@ -128,7 +128,7 @@ class QuotaManagerTest {
     assertThat(ana.recordMutations(26, true, nowMs)).as("more than its 22 tokens").isZero();
     assertThat(ana.recordMutations(1, true, nowMs)).isEqualTo(2_000);
     assertThat(ana.recordMutations(1, true, nowMs))
-        .as("what is refused costs none")
+        .as("a rejected mutation consumes no tokens")
         .isEqualTo(2_000);
     assertThat(ana.recordMutations(2, false, nowMs)).isEqualTo(3_000);
     nowMs += 3_000;

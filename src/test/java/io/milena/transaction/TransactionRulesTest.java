@@ -121,7 +121,7 @@ class TransactionRulesTest {
     assertThat(completed.producerId()).isEqualTo(SPARE);
     assertThat(completed.producerEpoch()).isZero();
     assertThat(told(TransactionRules.end(completed, end(last, true, 2), 12)))
-        .as("its answer got lost")
+        .as("retry after a lost response")
         .isEqualTo("NONE 0");
   }
 
@@ -157,7 +157,7 @@ class TransactionRulesTest {
     Verdict recovered = init(in(TransactionState.COMPLETE_ABORT, 5, 2), 7, 5);
     assertThat(told(recovered)).isEqualTo("EMPTY NONE 7 6");
     assertThat(told(init(((Verdict.Store) recovered).next(), 7, 5)))
-        .as("its answer got lost")
+        .as("retry after a lost response")
         .isEqualTo("EMPTY NONE 7 6");
     assertThat(told(init(in(TransactionState.EMPTY, 5, 2), 7, 4)))
         .isEqualTo("PRODUCER_FENCED -1 -1");
@@ -205,7 +205,7 @@ class TransactionRulesTest {
     TransactionMetadata next = ((Verdict.Store) ended).next();
     assertThat(next.producerId()).isEqualTo(SPARE);
     assertThat(told(TransactionRules.end(next, end(last, false, 2), 13)))
-        .as("its answer got lost")
+        .as("retry after a lost response")
         .isEqualTo("NONE 0");
   }
 }

@@ -83,7 +83,9 @@ class ForwardingTest {
     assertThat(forwarding.again(2 * second - 1)).isEmpty();
     assertThat(forwarding.again(2 * second)).hasSize(1);
     forwarding.forward(leaving, 4, 0);
-    assertThat(forwarding.again(3 * second)).as("a leader is asked once").hasSize(1);
+    assertThat(forwarding.again(3 * second))
+        .as("a request to the leader is sent only once")
+        .hasSize(1);
   }
 
   @Test

@@ -44,8 +44,10 @@ class TickingTest {
   @Test
   void timerIdlesWithoutDeadlinesAndIsRescheduledForNewOnes() {
     assertThat(ticking.timer(now, 18)).isEqualTo(6 * 50);
-    assertThat(ticking.timer(now + 100, 18)).as("it is set").isZero();
-    assertThat(ticking.timer(now + 100, 0)).as("it would be late").isEqualTo(2 * 50);
+    assertThat(ticking.timer(now + 100, 18)).as("the timer is already scheduled").isZero();
+    assertThat(ticking.timer(now + 100, 0))
+        .as("the scheduled timer would fire too late")
+        .isEqualTo(2 * 50);
     assertThat(ticking.timer(now + 100, 0)).isZero();
     ticking.timerIsOff();
     assertThat(ticking.timer(now + 200, 3)).as("exactly when it is due").isEqualTo(3 * 50);

@@ -93,7 +93,7 @@ class InternalTopicReplicasTest {
     for (int node = 1; node < 6; node++) {
       group.start(node, Optional.of(node < 3 ? "a" : node < 5 ? "b" : "c"));
     }
-    assertThat(reassigning(group)).as("nobody leads").isEmpty();
+    assertThat(reassigning(group)).as("the partition has no leader").isEmpty();
     group.unfence(0);
     settle(group);
     assertThat(group.replicasOf(OFFSETS))

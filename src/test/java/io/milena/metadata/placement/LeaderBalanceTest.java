@@ -108,7 +108,7 @@ class LeaderBalanceTest {
         .isEmpty();
     Map<Integer, Set<Integer>> elsewhere = Map.of(0, Set.of(), 1, Set.of(), 2, Set.of(set));
     assertThat(LeaderPlacement.misplaced(group.image(), elsewhere, Set.of(), 10, _ -> false))
-        .as("its entity is where nobody leads")
+        .as("its entity is on a node that is not the leader")
         .containsExactly(set);
   }
 }

@@ -134,7 +134,7 @@ class LeaderPlacementTest {
             .image();
     assertThat(LeaderPlacement.place(without, gone, Set.of(2, 1))).hasValue(1);
     assertThat(LeaderPlacement.place(without, gone + 1, Set.of(2, 1)))
-        .as("one that this node has yet to hear of")
+        .as("a set that this node does not know yet")
         .isEmpty();
   }
 
