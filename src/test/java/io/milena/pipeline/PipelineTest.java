@@ -113,7 +113,7 @@ class PipelineTest {
     assertThat(
             ConnectorSettings.of(
                 of("a.properties", text + "iceberg.kafka.bootstrap.servers=other:1"), group, login))
-        .as("another cluster is not told the password")
+        .as("the password is not sent to another cluster")
         .doesNotContainKey("iceberg.kafka.sasl.jaas.config");
   }
 

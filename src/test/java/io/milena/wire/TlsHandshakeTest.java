@@ -125,7 +125,7 @@ class TlsHandshakeTest {
       assertThatThrownBy(() -> exchange(server, trusting(authority.trusting())))
           .isInstanceOf(IOException.class);
       assertThatThrownBy(() -> exchange(server, trusting(strange))).isInstanceOf(IOException.class);
-      WireServer.await("both are told of", () -> warnings.messages().size() == 2);
+      WireServer.await("both failures are logged", () -> warnings.messages().size() == 2);
       assertThat(warnings.messages().getFirst())
           .contains("it has no certificate", "ssl.keystore.*");
       assertThat(warnings.messages().getLast()).contains("not issued by", "ssl.truststore.*");
@@ -144,7 +144,7 @@ class TlsHandshakeTest {
         LoggedWarnings warnings = new LoggedWarnings()) {
       assertThatThrownBy(() -> exchange(server, trusting(stranger.trusting())))
           .hasMessageContaining("ssl.truststore");
-      WireServer.await("it is told of", () -> !warnings.messages().isEmpty());
+      WireServer.await("the failure is logged", () -> !warnings.messages().isEmpty());
       assertThat(warnings.messages().getFirst())
           .contains("does not accept this node's certificate", "ssl.truststore");
     }
@@ -156,7 +156,7 @@ class TlsHandshakeTest {
         LoggedWarnings warnings = new LoggedWarnings()) {
       try (WireClient plain = new WireClient(server.port())) {
         plain.send(HEARTBEAT);
-        assertThat(plain.isClosedByServer()).as("without an answer").isTrue();
+        assertThat(plain.isClosedByServer()).as("closed without a response").isTrue();
       }
       assertRefused(server, "GET / HTTP/1.1\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
       assertRefused(server, Produces.records(1_000, 7));

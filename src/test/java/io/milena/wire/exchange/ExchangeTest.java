@@ -278,12 +278,12 @@ class ExchangeTest {
     long before = replica(3, 2).view().log().logEndOffset();
     assertThat(before).isLessThan(20);
     limited.throttle().limit(1, 1, System.nanoTime());
-    await("one answer gets through", () -> replica(3, 2).view().log().logEndOffset() > before);
+    await("one response arrives", () -> replica(3, 2).view().log().logEndOffset() > before);
     append(1, 2, 10_000).outcome();
     append(1, 0, 10).outcome();
-    await("others go on", () -> isCaughtUp(replica(1, 0), replica(3, 0)));
+    await("other partitions catch up", () -> isCaughtUp(replica(1, 0), replica(3, 0)));
     assertThat(replica(3, 2).view().log().logEndOffset())
-        .as("that answer is paid for in hours")
+        .as("that response used up hours of quota")
         .isLessThan(replica(1, 2).view().log().logEndOffset());
     limited
         .throttle()
@@ -427,7 +427,7 @@ class ExchangeTest {
     LinkedBlockingQueue<Runnable> stuck = new LinkedBlockingQueue<>();
     replica(2, 0).taking = stuck::add;
     Sent waiting = append(1, 0, 100);
-    await("the answer is with the replica", () -> !stuck.isEmpty());
+    await("the replica has the response", () -> !stuck.isEmpty());
     for (int i = 0; i < 100; i++) {
       assertAcknowledged(List.of(append(1, 1 + i % (PARTITIONS - 1), 10_000)));
     }
@@ -469,7 +469,7 @@ class ExchangeTest {
         appended.add(append(1, p, 50_000));
       }
     }
-    await("a first answer", () -> !stuck.isEmpty());
+    await("the first response", () -> !stuck.isEmpty());
     for (int p = 0; p < PARTITIONS; p++) {
       replica(2, p).taking =
           task -> {
@@ -569,7 +569,7 @@ class ExchangeTest {
     LinkedBlockingQueue<Runnable> stuck = new LinkedBlockingQueue<>();
     replica(3, last).taking = stuck::add;
     Sent first = append(1, last, 10);
-    await("the answer is with the replica", () -> !stuck.isEmpty());
+    await("the replica has the response", () -> !stuck.isEmpty());
     // Node 3 briefly stops following node 1, and then cannot reconnect immediately.
     node(3).apply(led(SET, List.of(1, 2, 3), 2, 2));
     await("the link is closed", () -> node(1).leading().sessionCount() == 1);

@@ -83,7 +83,7 @@ class SaslExchangeTest {
 
   private static String reason(Outcome outcome) {
     assertThat(outcome).isInstanceOf(Outcome.Refused.class);
-    assertThat(((Outcome.Refused) outcome).message()).as("tells the client nothing").isNull();
+    assertThat(((Outcome.Refused) outcome).message()).as("no details for the client").isNull();
     return ((Outcome.Refused) outcome).reason();
   }
 

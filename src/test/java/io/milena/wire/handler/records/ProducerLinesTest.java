@@ -26,7 +26,7 @@ class ProducerLinesTest {
     assertThat(lines.isFirst(PLACE, 1)).isFalse();
     assertThat(lines.joins(new Place(PLACE.partition(), 8), 2)).as("another producer").isFalse();
     assertThat(lines.next(PLACE)).isEqualTo(1);
-    assertThat(lines.isFirst(PLACE, 1)).as("the one before was refused").isTrue();
+    assertThat(lines.isFirst(PLACE, 1)).as("the previous batch was rejected").isTrue();
     assertThat(lines.next(PLACE)).isEqualTo(2);
     assertThat(lines.next(PLACE)).isNull();
     assertThat(lines.isEmpty()).isTrue();
