@@ -52,7 +52,7 @@
     <uplot.version>1.6.30</uplot.version>
     <skipITs>false</skipITs>
     <skipUnitTests>false</skipUnitTests>
-    <!-- What `mvn verify` leaves out: the faults that take minutes, and the tests of Connect beside the chain. -->
+    <!-- Tags that `mvn verify` skips: fault tests that take minutes, and the Connect tests other than the chain. -->
     <excludedFaults>whole-list,connect</excludedFaults>
     <integrationTests>**/*IT.java</integrationTests>
     <integrationTestReruns>1</integrationTestReruns>
@@ -60,7 +60,7 @@
     <junit.version>5.14.1</junit.version>
     <assertj.version>3.27.7</assertj.version>
     <archunit.version>1.5.0</archunit.version>
-    <!-- The last one that takes Jackson 2. -->
+    <!-- The last version that works with Jackson 2. -->
     <jsonschema.version>1.5.9</jsonschema.version>
     <micrometer.version>1.15.5</micrometer.version>
     <jmh.version>1.37</jmh.version>
@@ -69,10 +69,10 @@
     <nullaway.version>0.14.3</nullaway.version>
     <googlejavaformat.version>2.0.0</googlejavaformat.version>
 
-    <!-- What every JVM that runs Milena's classes needs: Akka's LMDB-free off-heap code still uses sun.misc.Unsafe. -->
+    <!-- Every JVM that runs Milena needs milena.jvm.args, because Akka's off-heap code (apart from LMDB) still uses sun.misc.Unsafe. -->
     <formatter.jvm.args>--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED --add-exports=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED --add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED --add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED --add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED --add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED --add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</formatter.jvm.args>
     <milena.jvm.args>--sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED</milena.jvm.args>
-    <!-- Most of what integration tests run, runs too seldom to pay for the optimising compiler. -->
+    <!-- Most code in integration tests runs too rarely to benefit from the optimizing compiler. -->
     <integration.jvm.args>-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m</integration.jvm.args>
   </properties>
 
@@ -126,7 +126,7 @@
       <artifactId>akka-serialization-jackson_${scala.binary.version}</artifactId>
       <version>${akka.version}</version>
       <exclusions>
-        <!-- kafka-clients brings the maintained fork, which has the same classes. -->
+        <!-- kafka-clients depends on the maintained fork, which has the same classes. -->
         <exclusion>
           <groupId>org.lz4</groupId>
           <artifactId>lz4-java</artifactId>
@@ -153,7 +153,7 @@
       <artifactId>kafka-clients</artifactId>
       <version>${kafka.version}</version>
     </dependency>
-    <!-- By which kafka-clients checks the tokens of OAUTHBEARER. -->
+    <!-- kafka-clients uses this library to validate OAUTHBEARER tokens. -->
     <dependency>
       <groupId>org.bitbucket.b_c</groupId>
       <artifactId>jose4j</artifactId>
@@ -178,7 +178,7 @@
       <artifactId>pcollections</artifactId>
       <version>${pcollections.version}</version>
     </dependency>
-    <!-- For the schema registry, which needs none of its file formats and their compressions. -->
+    <!-- For the schema registry, which does not need Avro's file formats or compression codecs. -->
     <dependency>
       <groupId>org.apache.avro</groupId>
       <artifactId>avro</artifactId>
@@ -190,7 +190,7 @@
         </exclusion>
       </exclusions>
     </dependency>
-    <!-- For Protobuf schemas, likewise: of what it depends on, its parser needs these three. -->
+    <!-- For Protobuf schemas. The parser needs only three of this library's dependencies. -->
     <dependency>
       <groupId>com.squareup.wire</groupId>
       <artifactId>wire-schema-jvm</artifactId>
@@ -235,7 +235,7 @@
         </exclusion>
       </exclusions>
     </dependency>
-    <!-- Records in Protobuf, to JSON and back. -->
+    <!-- Converts Protobuf records to and from JSON. -->
     <dependency>
       <groupId>com.google.protobuf</groupId>
       <artifactId>protobuf-java</artifactId>
@@ -286,7 +286,7 @@
         </exclusion>
       </exclusions>
     </dependency>
-    <!-- Patterns that clients send: matched in linear time, whatever they are. -->
+    <!-- Matches regular expressions from clients in guaranteed linear time. -->
     <dependency>
       <groupId>com.google.re2j</groupId>
       <artifactId>re2j</artifactId>
@@ -322,7 +322,7 @@
       <artifactId>jspecify</artifactId>
       <version>${jspecify.version}</version>
     </dependency>
-    <!-- For the workers of `bin/milena connect` alone: in target/connect, and never on a node's class path. -->
+    <!-- Only for the workers of `bin/milena connect`. It is copied to target/connect and is never on a node's class path. -->
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>connect-runtime</artifactId>
@@ -359,7 +359,7 @@
       <version>${akka.version}</version>
       <scope>test</scope>
     </dependency>
-    <!-- 2.6.21 is the newest kit that Maven Central has under Apache 2.0; it passes against 2.8.5. -->
+    <!-- 2.6.21 is the newest TCK on Maven Central under Apache 2.0; it passes against 2.8.5. -->
     <dependency>
       <groupId>com.typesafe.akka</groupId>
       <artifactId>akka-persistence-tck_${scala.binary.version}</artifactId>
@@ -372,7 +372,7 @@
       <version>2.5</version>
       <scope>test</scope>
     </dependency>
-    <!-- FormatTest and bin/format run it: Spotless would run it on Maven's own JDK 17, which cannot parse Java 25. -->
+    <!-- Used by FormatTest and bin/format. Spotless is not an option: it would run on Maven's JDK 17, which cannot parse Java 25. -->
     <dependency>
       <groupId>com.google.googlejavaformat</groupId>
       <artifactId>google-java-format</artifactId>
@@ -430,7 +430,7 @@
             <goals><goal>select-jdk-toolchain</goal></goals>
             <configuration>
               <version>[25,26)</version>
-              <!-- Also where Maven itself runs on it: library-defaults below needs to be told which java. -->
+              <!-- Select a toolchain even if Maven already runs on that JDK, because library-defaults below needs its path to java. -->
               <useJdk>Never</useJdk>
             </configuration>
           </execution>
@@ -474,7 +474,7 @@
               <compilerArgs>
                 <arg>-Xlint:all,-processing,-serial,-classfile,-this-escape</arg>
                 <arg>-Werror</arg>
-                <!-- A compiler that lives for seconds: 43 CPU seconds instead of 75. -->
+                <!-- These flags suit a short-lived compiler process: 43 CPU seconds instead of 75. -->
                 <arg>-J-XX:+UseSerialGC</arg>
                 <arg>-J-XX:TieredStopAtLevel=1</arg>
               </compilerArgs>
@@ -533,9 +533,9 @@
           <systemPropertyVariables>
             <milena.build>${maven.build.timestamp}</milena.build>
           </systemPropertyVariables>
-          <!-- A test that passes at the second try is printed under "Flakes" and is a bug for docs/status.md; it does not hide
-               behind the build, nor stop it on a machine that stalled. One that found a record lost has no second try
-               (FinalVerdicts). -->
+          <!-- A test that passes on the second attempt is listed under "Flakes" and must be recorded as a bug in docs/status.md. The
+               rerun keeps a stalled machine from failing the build, without hiding the failure. A test that detected a lost record
+               is never rerun (FinalVerdicts). -->
           <rerunFailingTestsCount>1</rerunFailingTestsCount>
         </configuration>
       </plugin>
@@ -546,7 +546,7 @@
         <configuration>
           <argLine>${milena.jvm.args} -Xmx1g ${integration.jvm.args}</argLine>
           <properties>
-            <!-- They time what real processes do: one at a time. -->
+            <!-- These tests measure the timing of real processes, so they run one at a time. -->
             <configurationParameters>junit.jupiter.execution.parallel.enabled = false</configurationParameters>
           </properties>
           <trimStackTrace>false</trimStackTrace>
@@ -585,7 +585,7 @@
         <version>3.9.0</version>
         <executions>
           <execution>
-            <!-- The six files of others that the console is made with, as they are. -->
+            <!-- Unpacks the six third-party files that the console uses, unmodified. -->
             <id>console-libraries</id>
             <phase>process-resources</phase>
             <goals><goal>unpack</goal></goals>
@@ -645,7 +645,7 @@
             </configuration>
           </execution>
           <execution>
-            <!-- Last on a worker's class path, for the helper classes that connectors use and Kafka 4.4 has moved. -->
+            <!-- Placed last on a worker's class path. It provides helper classes that connectors use and that Kafka 4.4 has moved. -->
             <id>connect-former-clients</id>
             <phase>package</phase>
             <goals><goal>copy</goal></goals>
@@ -655,7 +655,7 @@
             </configuration>
           </execution>
           <execution>
-            <!-- For StreamsIT, which runs an application in a process of its own: this release needs its own kafka-clients. -->
+            <!-- For StreamsIT, which runs an application in a separate process. This Streams release needs its matching kafka-clients. -->
             <id>kafka-streams</id>
             <phase>pre-integration-test</phase>
             <goals><goal>copy</goal></goals>
@@ -710,7 +710,7 @@
 
   <profiles>
     <profile>
-      <!-- Error Prone and NullAway, which take most of a build's time: not where bin/milena builds only to run. -->
+      <!-- Error Prone and NullAway take most of the build time, so they are skipped when bin/milena builds only to run. -->
       <id>analysis</id>
       <activation><property><name>!maven.test.skip</name></property></activation>
       <build>
@@ -723,7 +723,7 @@
                 <id>default-compile</id>
                 <configuration>
                   <compilerArgs combine.children="append">
-                    <!-- This one lives for minutes, and leaves a core to the optimising compiler. -->
+                    <!-- With analysis the compiler runs for minutes, and a core is free for the optimizing JIT compiler. -->
                     <arg>-J-XX:TieredStopAtLevel=4</arg>
                     <arg>-XDcompilePolicy=simple</arg>
                     <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
@@ -760,7 +760,7 @@
       </build>
     </profile>
     <profile>
-      <!-- mvn verify -Pclients: installs the newest release of each client, and runs the tests with clients, and nothing else. -->
+      <!-- mvn verify -Pclients: installs the newest release of each client, and runs only the client tests. -->
       <id>clients</id>
       <properties>
         <skipUnitTests>true</skipUnitTests>
@@ -790,7 +790,7 @@
       </build>
     </profile>
     <profile>
-      <!-- mvn verify -Pconsole: the console in Chromium, also with 10,000 topics and groups, and nothing else. -->
+      <!-- mvn verify -Pconsole: runs only the console tests in Chromium, including the one with 10,000 topics and groups. -->
       <id>console</id>
       <properties>
         <skipUnitTests>true</skipUnitTests>
@@ -800,7 +800,7 @@
       </properties>
     </profile>
     <profile>
-      <!-- mvn verify -Pfaults: all faults, and nothing else; with -Dmilena.faults.secure=true in secured clusters. -->
+      <!-- mvn verify -Pfaults: runs only the fault tests, all of them. Add -Dmilena.faults.secure=true for secured clusters. -->
       <id>faults</id>
       <properties>
         <skipUnitTests>true</skipUnitTests>
@@ -811,7 +811,7 @@
       </properties>
     </profile>
     <profile>
-      <!-- mvn verify -Pconnect: all tests with Connect workers, and nothing else. -->
+      <!-- mvn verify -Pconnect: runs only the tests with Connect workers, all of them. -->
       <id>connect</id>
       <properties>
         <skipUnitTests>true</skipUnitTests>

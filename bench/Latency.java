@@ -21,13 +21,13 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.apache.kafka.common.utils.Utils;
 
 /**
- * Latencies of the stock Java client in microseconds; Kafka's own tools round to milliseconds.
+ * Measures the standard Java client's latency in microseconds. Kafka's own tools round to milliseconds.
  *
  * <pre>
- *   single  one record at a time: sent, acknowledged, polled, then the next
- *   paced   a fixed rate over --producers connections, each record's latency counted from when it was due (so a stall
- *           counts for every record that it delays), to its acknowledgement and, with --read true, to its arrival
- *   transactions  --records in each, one after the other, for --seconds after the --warmup; a latency is that of a commit
+ *   single  sends one record, waits for its acknowledgement, polls it, then sends the next
+ *   paced   sends at a fixed rate over --producers connections, and measures from each record's scheduled time (so a stall
+ *           counts for every record that it delays) to its acknowledgement and, with --read true, to its arrival
+ *   transactions  commits transactions of --records each, sequentially, for --seconds after --warmup, and measures the commits
  * </pre>
  *
  * Prints one line of JSON.
@@ -63,7 +63,7 @@ public final class Latency {
     return Integer.parseInt(options.get(name));
   }
 
-  /** What every client is given, and one more setting. */
+  /** Returns the common client settings plus the given one. */
   private Map<String, Object> client(String key, String value) {
     Map<String, Object> settings = new HashMap<>(Map.of("bootstrap.servers", options.get("bootstrap-server"), key, value));
     settings.putAll(login);
@@ -81,7 +81,7 @@ public final class Latency {
     return new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer());
   }
 
-  /** A consumer at the end of every partition of the topic. */
+  /** Returns a consumer positioned at the end of every partition of the topic. */
   private KafkaConsumer<byte[], byte[]> consumer() {
     KafkaConsumer<byte[], byte[]> consumer =
         new KafkaConsumer<>(
@@ -97,7 +97,7 @@ public final class Latency {
     return consumer;
   }
 
-  /** A payload that begins with its number and the time it was due. */
+  /** Returns a payload that starts with its sequence number and scheduled time. */
   private byte[] payload(long number, long dueNs) {
     byte[] value = new byte[Math.max(HEADER_BYTES, number("size"))];
     ByteBuffer.wrap(value).putLong(number).putLong(dueNs);
@@ -132,12 +132,12 @@ public final class Latency {
     while (System.nanoTime() < deadline) {
       for (ConsumerRecord<byte[], byte[]> record : consumer.poll(Duration.ofSeconds(10))) {
         if (ByteBuffer.wrap(record.value()).getLong() != number) {
-          throw new IllegalStateException("not the record that was sent");
+          throw new IllegalStateException("received a different record than the one that was sent");
         }
         return;
       }
     }
-    throw new IllegalStateException("record " + number + " never came");
+    throw new IllegalStateException("record " + number + " did not arrive");
   }
 
   private void paced() throws Exception {
@@ -188,7 +188,7 @@ public final class Latency {
     }
     producers.forEach(producer -> producer.close(Duration.ofSeconds(5)));
     print(total, reads ? total - read.get() : 0, Map.of("records_per_s", total / tookS));
-    System.exit(0); // a reader that waits in vain must not keep the process
+    System.exit(0); // a reader that is still waiting must not keep the process alive
   }
 
   private void transactions() {
@@ -207,7 +207,7 @@ public final class Latency {
         }
         producer.flush();
         long flushed = System.nanoTime();
-        producer.commitTransaction(); // throws where any record was refused
+        producer.commitTransaction(); // throws if any record was rejected
         now = System.nanoTime();
         total += records;
         if (flushed >= begun) {

@@ -22,26 +22,26 @@ from tools import HOME, ToolFailed, Tools
 from workloads import http_workloads, secured_workloads, workloads
 
 QUICK_SCALE, QUICK_RECOVERY_GIB = 0.1, 0.5
-WARM_PASS = 3  # figures from here on are warm: the whole list has run twice before
+WARM_PASS = 3  # results count as warm from this pass on, because all workloads have run twice
 
 
 def arguments():
     parser = argparse.ArgumentParser(prog='bin/milena bench', description=__doc__)
-    parser.add_argument('--quick', action='store_true', help='a few workloads, shorter: a few minutes instead of most of an hour')
-    parser.add_argument('--only', default='', metavar='REGEX', help='workloads whose name it finds; also "start" and "recovery"; "http" for those of the HTTP port')
-    parser.add_argument('--secure', action='store_true', help='both sides with TLS, SCRAM and an authorizer; adds some workloads')
-    parser.add_argument('--scale', type=float, help='length of the workloads that have no fixed rate; default 1, with --quick %s' % QUICK_SCALE)
-    parser.add_argument('--passes', type=int, default=WARM_PASS, help='how often the list runs: the first is cold, from the third on warm (default 3)')
-    parser.add_argument('--sides', default='milena,kafka', help='default milena,kafka')
-    parser.add_argument('--starts', type=int, help='starts to measure on each side; default 3, with --quick 1')
-    parser.add_argument('--recovery-gib', type=float, help='log to recover after kill -9; default 5, with --quick %s' % QUICK_RECOVERY_GIB)
+    parser.add_argument('--quick', action='store_true', help='run fewer and shorter workloads, which takes a few minutes instead of most of an hour')
+    parser.add_argument('--only', default='', metavar='REGEX', help='run only the workloads that match, including "start" and "recovery"; "http" enables the HTTP workloads')
+    parser.add_argument('--secure', action='store_true', help='run both systems with TLS, SCRAM and an authorizer; adds some workloads')
+    parser.add_argument('--scale', type=float, help='length factor for the workloads that have no fixed rate; default 1, with --quick %s' % QUICK_SCALE)
+    parser.add_argument('--passes', type=int, default=WARM_PASS, help='number of passes over the workloads: the first is cold, the third and later are warm (default 3)')
+    parser.add_argument('--sides', default='milena,kafka', help='systems to measure (default milena,kafka)')
+    parser.add_argument('--starts', type=int, help='number of startups to measure per system; default 3, with --quick 1')
+    parser.add_argument('--recovery-gib', type=float, help='size of the log to recover after kill -9; default 5, with --quick %s' % QUICK_RECOVERY_GIB)
     parser.add_argument('--port', type=int, default=19700, help='first of four free ports (default 19700)')
-    parser.add_argument('--dir', default=os.path.join(HOME, 'target', 'bench'), help="data, Kafka's jars and logs (default target/bench)")
-    parser.add_argument('--out', metavar='FILE', help='where JSON lines are added (default DIR/results-TIME.jsonl)')
-    parser.add_argument('--lock', metavar='FILE', help='hold a flock on FILE during each measurement, on a machine that others use')
-    parser.add_argument('--fill-gib', type=float, help='page cache to fill first; default half of what is free, at most 8, with --quick 2')
-    parser.add_argument('--list', action='store_true', help='name the workloads and end')
-    parser.add_argument('--summarise', nargs='+', metavar='FILE', help='print the Markdown table of earlier results and end')
+    parser.add_argument('--dir', default=os.path.join(HOME, 'target', 'bench'), help="directory for data, Kafka's jars and logs (default target/bench)")
+    parser.add_argument('--out', metavar='FILE', help='file to which results are appended as JSON lines (default DIR/results-TIME.jsonl)')
+    parser.add_argument('--lock', metavar='FILE', help='hold a flock on FILE during each measurement, for shared machines')
+    parser.add_argument('--fill-gib', type=float, help='page cache to fill first; default half of the free memory, at most 8, with --quick 2')
+    parser.add_argument('--list', action='store_true', help='list the workloads and exit')
+    parser.add_argument('--summarise', nargs='+', metavar='FILE', help='print the Markdown table of earlier results and exit')
     chosen = parser.parse_args()
     unset = lambda value, quick, full: value if value is not None else quick if chosen.quick else full
     chosen.scale = unset(chosen.scale, QUICK_SCALE, 1.0)
@@ -51,9 +51,9 @@ def arguments():
     chosen.sides = chosen.sides.split(',')
     chosen.http = 'http' in chosen.only
     if chosen.http and chosen.secure:
-        parser.error('the workloads of the HTTP port do not log in: leave out --secure')
+        parser.error('the HTTP workloads do not support authentication: omit --secure')
     if not set(chosen.sides) <= {'milena', 'kafka'}:
-        parser.error('--sides: milena, kafka, or both with a comma')
+        parser.error('--sides must be milena, kafka, or both separated by a comma')
     return chosen
 
 
@@ -66,7 +66,7 @@ def free_gib():
 
 
 class Bench:
-    """One run: owns the processes and the file of results."""
+    """A benchmark run. It owns the server processes and the results file."""
 
     def __init__(self, options):
         self.options = options
@@ -107,7 +107,7 @@ class Bench:
                             self._lifecycle(lifecycle.secured_start, side, run)
             self._passes()
             if self._wanted('recovery'):
-                for side in self.sides:  # they ran through the passes, and listen where those that recover will
+                for side in self.sides:  # the servers from the passes still hold the ports that the recovery test needs
                     side.stop()
                 for side in self.sides:
                     self._lifecycle(lifecycle.recovery, side, self.options.recovery_gib, 1)
@@ -123,7 +123,7 @@ class Bench:
         for side in self.sides:
             taken = [port for port in side.ports if not machine.port_is_free(port)]
             if taken:
-                raise SystemExit('bench: port %d, which %s would use, is taken: choose others with --port' % (taken[0], side.name))
+                raise SystemExit('bench: port %d, which %s would use, is in use: choose other ports with --port' % (taken[0], side.name))
 
     def _write(self, line):
         with open(self.path, 'a') as file:
@@ -155,7 +155,7 @@ class Bench:
         known = workloads(self.options.scale) + (http_workloads(self.options.scale) if self.options.http else [])
         known += secured_workloads(self.options.scale) if self.options.secure else []
         names = {one.name for one in known if self._wanted(one.name) and (one.quick or not self.options.quick)}
-        names |= {one.reads for one in known if one.name in names}  # what is read must have been written
+        names |= {one.reads for one in known if one.name in names}  # a read workload needs the workload that fills its topic
         wanted = [one for one in known if one.name in names]
         if not wanted:
             return
@@ -167,7 +167,7 @@ class Bench:
                 side.pause()
         for number in range(1, self.options.passes + 1):
             for index, workload in enumerate(wanted):
-                # Neither side is always the first.
+                # Alternate which system goes first.
                 turns = self.sides if (number + index) % 2 else self.sides[::-1]
                 with self._locked():
                     for side in turns:
@@ -176,7 +176,7 @@ class Bench:
             self._idle(number)
 
     def _turn(self, side, workload, number, read_later):
-        """One workload on one side, while the other is stopped."""
+        """Runs one workload on one system while the other is paused."""
         side.resume()
         try:
             line = self._measured(side, workload, number, read_later)
@@ -202,7 +202,7 @@ class Bench:
         broker, (busy, stolen), begun = machine.cpu_seconds(side.pid), machine.busy_seconds(), time.monotonic()
         try:
             figures, tool_s, records, size = workload.measure(self.tools, side, topic)
-            machine.await_calm(side.pid)  # work that the side has put off is its work as well
+            machine.await_calm(side.pid)  # include work that the server deferred
         finally:
             peak = sampler.end()
         broker = machine.cpu_seconds(side.pid) - broker
@@ -218,7 +218,7 @@ class Bench:
 
     @staticmethod
     def _create(side, topic, workload):
-        # The default keeps a deleted topic's files for a minute: the disk would fill.
+        # By default, a deleted topic's files are retained for a minute, which would fill the disk.
         settings = {'file.delete.delay.ms': '1000', **workload.settings}
         wire.create_topic(side.endpoint, topic, workload.partitions, settings)
 
@@ -230,7 +230,7 @@ class Bench:
             wire.delete_topic(side.endpoint, topic)
 
     def _idle(self, number):
-        """What each side uses after all that, doing nothing."""
+        """Measures each system's idle CPU and memory use after a pass."""
         if not self._wanted('idle'):
             return
         seconds = 5 if self.options.quick else 10
@@ -254,7 +254,7 @@ class Bench:
         say('bench: pass %d  %-7s %-28s FAILED: %s' % (number, side.name, name, str(failure)[-600:]))
 
     def _end(self):
-        """Nothing keeps running, whatever has happened; logs stay, records go."""
+        """Stops all processes, regardless of how the run ended."""
         for number in (signal.SIGINT, signal.SIGTERM):
             signal.signal(number, signal.SIG_IGN)
         self.tools.stop()
@@ -285,7 +285,7 @@ def main():
         return 0
     if options.summarise:
         return report.summarise(options.summarise)
-    for number in (signal.SIGINT, signal.SIGTERM):  # a background job of a shell would ignore the first
+    for number in (signal.SIGINT, signal.SIGTERM):  # a shell's background job would otherwise ignore SIGINT
         signal.signal(number, signal.default_int_handler)
     bench = Bench(options)
     try:
@@ -294,7 +294,7 @@ def main():
         say('bench: %s' % failure)
         return 1
     except KeyboardInterrupt:
-        say('bench: interrupted; what was measured is in %s' % bench.path)
+        say('bench: interrupted; the results so far are in %s' % bench.path)
         return 130
     report.summarise([bench.path])
     return failed

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The figures of docs/connect.md. Follow examples/database-to-search up to `connect install`, on a new node; then
+"""Measures the results in docs/connect.md. On a new node, follow examples/database-to-search up to `connect install`, then run
 bench/connect_chain.py PIPELINES [ROWS [options of `connect start` ...]]"""
 import json
 import os
@@ -24,17 +24,17 @@ def connect(*arguments):
 def found(word):
     try:
         return json.load(urllib.request.urlopen(SEARCH + 'name:' + word))['count']
-    except urllib.error.HTTPError:  # while the index is being made
+    except urllib.error.HTTPError:  # while the index is being created
         return 0
 
 
 def seconds_until_found(statement, word, count, pause_s):
-    """From before the statement is sent until a search finds so many documents with the word."""
+    """Returns the seconds from sending the statement until a search finds `count` documents that contain the word."""
     begun = time.monotonic()
     subprocess.check_call(['examples/database-to-search/services', 'sql', statement])
     while found(word) < count:
         if time.monotonic() - begun > PATIENCE_S:
-            sys.exit('not found in time: ' + word)
+            sys.exit('timed out waiting for the search to find: ' + word)
         time.sleep(pause_s)
     return time.monotonic() - begun
 
@@ -66,7 +66,7 @@ def main(pipelines, rows=100_000, *options):
             print('%.0f rows/s; worker %.1f CPU s, %.0f MiB' % (rate, machine.cpu_seconds(pid) - before, machine.resident_mib(pid)[0]))
         delays = []
         for _ in range(CHANGES):
-            time.sleep(random.random())  # anywhere between two refreshes of the index
+            time.sleep(random.random())  # start at a random point between two index refreshes
             delays.append(insert(1, 0.02))
         print('searchable after %.2f s (median), %.2f s at most' % (statistics.median(delays), max(delays)))
     finally:

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""What open pages of the console cost a running node without logins: console.py URL PID [TOPICS_AND_GROUPS_TO_MAKE]"""
+"""Measures the CPU cost of open console pages on a running, unsecured node: console.py URL PID [TOPICS_AND_GROUPS_TO_CREATE]"""
 import json
 import os
 import sys
@@ -28,7 +28,7 @@ def make(number):
 
 
 def follow(view):
-    """Seconds from one line to the next."""
+    """Returns the mean number of seconds between updates of a view."""
     begun = time.monotonic()
     with urlopen(f'{url}/live/{view}') as lines:
         for count, _ in enumerate(lines):
@@ -42,12 +42,12 @@ def measure(views):
     if not views:
         time.sleep(SECONDS)
     share = (cpu_seconds() - cpu) / (time.monotonic() - begun)
-    print(f'{len(views)} pages: the node takes {share:.1%} of a core' + (f', they move every {max(pauses):.1f} s' if views else ''), flush=True)
+    print(f'{len(views)} pages: the node uses {share:.1%} of a core' + (f', updated every {max(pauses):.1f} s' if views else ''), flush=True)
 
 
 cluster = '/v3/clusters/' + ask('/session')['cluster_id']
 with ThreadPoolExecutor(32) as threads:
     list(threads.map(make, range(int(sys.argv[3]) if len(sys.argv) > 3 else 0)))
     pages = ['cluster', 'topics?sort=-size_bytes', 'groups?sort=-lag', 'findings']
-    for views in (5 * pages, 5 * pages, pages[1:2], []):  # the first turn has the code compiled
+    for views in (5 * pages, 5 * pages, pages[1:2], []):  # the first round warms up the JIT compiler
         measure(views)

@@ -1,4 +1,4 @@
-"""Many clients that connect at the same moment, as after a restart. One thread of this process plays them all, at little cost."""
+"""Simulates many clients that connect at once, as after a restart. A single thread drives all of them, to use little CPU."""
 import contextlib
 import resource
 import selectors
@@ -14,7 +14,7 @@ TIMEOUT_S = 120
 
 
 def connect(endpoint, topic, clients):
-    """Each does a full TLS handshake, logs in and asks for the topic's leaders. All stay until the last has its answer."""
+    """Each client does a full TLS handshake, authenticates and requests the topic's metadata. All stay connected until the last is done."""
     _, files_max = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
     credentials = login.credentials(endpoint.properties)
@@ -39,7 +39,7 @@ def connect(endpoint, topic, clients):
                 except StopIteration:
                     selector.unregister(key.fd)
                     served_s.append(time.monotonic() - begun)
-                except (ConnectionError, ssl.SSLEOFError):  # it tries again, as stock clients do
+                except (ConnectionError, ssl.SSLEOFError):  # retry, as standard clients do
                     selector.unregister(key.fd)
                     lost += 1
                     begin()
@@ -48,14 +48,14 @@ def connect(endpoint, topic, clients):
 
 
 def _client(plain, opened, credentials, topic):
-    """Yields whenever it waits for the server. What it sends is so little that a socket always takes it."""
+    """Yields whenever it waits for the server. Its requests are small enough that sending never blocks."""
     connection = opened.enter_context(login.tls().wrap_socket(plain, do_handshake_on_connect=False))
     yield from _when_ready(connection.do_handshake)
     steps, answer = wire.login_steps(*credentials), None
     while request := steps.send(answer):
         answer = yield from _ask(connection, request)
     if not wire.leaders_in((yield from _ask(connection, wire.leaders_request(topic)))):
-        raise ToolFailed('a client that has logged in was not told of topic %s' % topic)
+        raise ToolFailed('an authenticated client received no metadata for topic %s' % topic)
 
 
 def _ask(connection, request):

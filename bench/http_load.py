@@ -1,4 +1,4 @@
-"""Load for Milena's HTTP port, and what docs/http.md promises of it. Uses threads and plain sockets of this process."""
+"""HTTP workloads that check the performance claims in docs/http.md. They use threads and plain sockets in this process."""
 import http.client
 import json
 import resource
@@ -14,13 +14,13 @@ TIMEOUT_S = 60
 
 
 class Client:
-    """One connection that is used again and again."""
+    """An HTTP client that reuses one connection."""
 
     def __init__(self, address):
         self._connection = http.client.HTTPConnection(*address, timeout=TIMEOUT_S)
 
     def ask(self, method, path, body=None, headers=None):
-        """The answer, whose body has not been read."""
+        """Sends a request and returns the response, with its body still unread."""
         self._connection.request(method, path, body, headers or {})
         answer = self._connection.getresponse()
         if answer.status != 200:
@@ -35,7 +35,7 @@ class Client:
 
 
 def read_segments(address, topic, records, size_bytes):
-    """Downloads the partition's files, and drops them."""
+    """Downloads the partition's segment files and discards their content."""
     cpu, begun = time.process_time(), time.monotonic()
     client, buffer = Client(address), bytearray(1 << 20)
     listed = client.json('/log/%s/0/segments' % topic)
@@ -53,7 +53,7 @@ def read_segments(address, topic, records, size_bytes):
 
 
 def produce_json(address, topic, records, size_bytes):
-    """Version 2 of the REST Proxy's API, a batch a request, on a few connections."""
+    """Produces through the REST Proxy v2 API, with one batch per request on several connections."""
     record = {'value': {'text': 'x' * (size_bytes - len('{"text":""}'))}}
     body = json.dumps({'records': [record] * BATCH}, separators=(',', ':')).encode()
     headers, requests, failures = {'Content-Type': 'application/vnd.kafka.json.v2+json'}, records // BATCH, []
@@ -83,7 +83,7 @@ def produce_json(address, topic, records, size_bytes):
 
 
 def idle_streams(address, topic, pid):
-    """Server-Sent Events of a topic in which nothing happens: what the node needs for all of them."""
+    """Opens many Server-Sent Events streams on an idle topic and measures the node's additional memory use."""
     _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
     cpu, before, received, streams = time.process_time(), machine.resident_mib(pid)[0], 0, []

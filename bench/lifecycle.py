@@ -1,4 +1,4 @@
-"""Starting, being idle, and coming back after kill -9: measured on fresh processes, one side at a time."""
+"""Measures startup, idle resource use and recovery after kill -9, on fresh processes and one system at a time."""
 import os
 import time
 
@@ -7,11 +7,11 @@ import wire
 
 
 def start_and_idle(side, run, idle_s):
-    """A first start on an empty directory, then doing nothing, then a second start on what is there."""
+    """Measures a first start on an empty directory, an idle period, and a restart on the same directory."""
     side.wipe()
     first_s = side.start('first')
     try:
-        time.sleep(idle_s)  # what a JVM does after its start is not idleness
+        time.sleep(idle_s)  # let the JVM finish its post-startup work before measuring
         resident, anonymous = machine.resident_mib(side.pid)
         before, begun = machine.cpu_seconds(side.pid), time.monotonic()
         time.sleep(idle_s)
@@ -28,7 +28,7 @@ def start_and_idle(side, run, idle_s):
 
 
 def secured_start(side, run):
-    """A first and a second start, with security and without, in turns."""
+    """Measures a first start and a restart, with and without security, in alternating order."""
     line = {'kind': 'secured-start', 'side': side.name, 'run': run, 'side_cpu_s': 0}
     try:
         for side.secure in (True, False) if run % 2 else (False, True):
@@ -44,7 +44,7 @@ def secured_start(side, run):
 
 
 def recovery(side, gib, run):
-    """Fills six partitions, kills the process without warning, and starts it again until a record is acknowledged."""
+    """Fills six partitions, kills the process, and measures the time from the restart until a record is acknowledged."""
     side.wipe()
     side.start('first')
     try:

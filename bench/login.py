@@ -1,4 +1,4 @@
-"""TLS and SCRAM-SHA-512 (RFC 5802) for the requests that this process sends itself, by a client.properties."""
+"""TLS and SCRAM-SHA-512 (RFC 5802) for the requests that this process sends itself, configured by a client.properties file."""
 import base64
 import functools
 import hashlib
@@ -15,7 +15,7 @@ def jaas(user, password):
 
 
 def write_properties(path, user, password, trusted):
-    """A file like the one that `bin/milena start --secure` leaves."""
+    """Writes a client.properties file like the one that `bin/milena start --secure` creates."""
     with open(path, 'w') as file:
         file.write('security.protocol=SASL_SSL\nsasl.mechanism=%s\nssl.truststore.type=PEM\nssl.truststore.location=%s\nsasl.jaas.config=%s\n'
                    % (MECHANISM, trusted, jaas(user, password)))
@@ -23,7 +23,7 @@ def write_properties(path, user, password, trusted):
 
 @functools.cache
 def tls():
-    """Certificates are not checked: that is work of the client alone, which shares the cores with what is measured."""
+    """Returns a TLS context that skips certificate verification, which is client-side work that would compete with the server for CPU."""
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
     context.set_ecdh_curve('X25519')  # the default of Java and OpenSSL, which a machine may have changed
@@ -31,19 +31,19 @@ def tls():
 
 
 def credentials(path):
-    """(user, password) of a client.properties"""
+    """Returns (user, password) from a client.properties file."""
     with open(path) as file:
         return re.search(r'username="(.*?)" password="(.*?)"', file.read()).groups()
 
 
 @functools.cache
 def _client_key(password, salt, iterations):
-    """Kept, as the RFC allows: it takes a client longer than all the rest, and the server nothing."""
+    """Cached, as the RFC allows. Deriving the key dominates the client's cost and involves no work on the server."""
     return hmac.digest(hashlib.pbkdf2_hmac('sha512', password.encode(), base64.b64decode(salt), iterations), b'Client Key', 'sha512')
 
 
 class Scram:
-    """The client's two messages of one login."""
+    """Builds the two client messages of a SCRAM exchange."""
 
     def __init__(self, user, password):
         self._password = password

@@ -1,4 +1,4 @@
-"""What the operating system knows: CPU time, memory, ports, and a page cache that is ready to be written."""
+"""Operating system helpers for CPU time, memory, ports and warming the page cache."""
 import os
 import socket
 import sys
@@ -13,21 +13,21 @@ def say(text):
 
 
 def cpu_seconds(pid):
-    """User and system time of a process since it began."""
+    """Returns the user and system CPU time of a process since it started."""
     with open('/proc/%d/stat' % pid) as stat:
         fields = stat.read().rpartition(')')[2].split()
     return (int(fields[11]) + int(fields[12])) / _TICKS
 
 
 def busy_seconds():
-    """(CPU time of everything on this machine, time stolen by the hypervisor)."""
+    """Returns (CPU time of all processes on this machine, time stolen by the hypervisor)."""
     with open('/proc/stat') as stat:
         user, nice, system, _idle, _wait, irq, softirq, steal = map(int, stat.readline().split()[1:9])
     return (user + nice + system + irq + softirq) / _TICKS, steal / _TICKS
 
 
 def resident_mib(pid):
-    """(all that is resident, the part of it that no file backs)."""
+    """Returns (resident memory, the anonymous part of it) in MiB."""
     found = {}
     with open('/proc/%d/status' % pid) as status:
         for line in status:
@@ -37,7 +37,7 @@ def resident_mib(pid):
 
 
 class Sampler(threading.Thread):
-    """The highest resident memory of a process, looked at five times a second."""
+    """Tracks the peak resident memory of a process by sampling it five times per second."""
 
     def __init__(self, pid):
         super().__init__(daemon=True)
@@ -59,7 +59,7 @@ class Sampler(threading.Thread):
 
 
 def await_calm(pid, limit_s=8.0):
-    """Until a process has used less than a tenth of a core for a while: what it owes from before is done."""
+    """Waits until a process uses less than a tenth of a core, which indicates that its deferred work is done."""
     deadline = time.monotonic() + limit_s
     before = cpu_seconds(pid)
     while time.monotonic() < deadline:
@@ -81,7 +81,7 @@ def port_is_free(port):
 
 
 def await_end(pid, limit_s):
-    """Until a process is gone (or only waits to be collected); whether it is."""
+    """Waits until a process has exited or is a zombie. Returns False on a timeout."""
     deadline = time.monotonic() + limit_s
     while time.monotonic() < deadline:
         try:
@@ -95,8 +95,8 @@ def await_end(pid, limit_s):
 
 
 def fill_page_cache(directory, gib):
-    """Writes and deletes a file. Memory that has lain free for long can be slow to write for the first time (a virtual
-    machine may have to fetch it from its host), and whichever side came first would pay for that."""
+    """Writes and deletes a file. The first write to memory that has been free for a long time can be slow (a virtual
+    machine may have to fetch it from its host), and whichever system ran first would pay that cost."""
     path = os.path.join(directory, 'page-cache-fill')
     block = os.urandom(1 << 20) * 16
     try:

@@ -1,12 +1,12 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <!--
-  Fetches Apache Kafka's jars for bin/milena bench; compiles nothing, and Milena's own build knows nothing of it.
+  Fetches Apache Kafka's jars for bin/milena bench. It compiles nothing and is independent of Milena's build.
 
-    mvn -f bench/pom.xml -P broker prepare-package -Djars=DIRECTORY    the broker measured against, and the client of Latency.java
-    mvn -f bench/pom.xml -P tools  prepare-package -Djars=DIRECTORY    the perf tools that load both sides
+    mvn -f bench/pom.xml -P broker prepare-package -Djars=DIRECTORY    the baseline broker, and the client of Latency.java
+    mvn -f bench/pom.xml -P tools  prepare-package -Djars=DIRECTORY    the perf tools that generate load for both systems
 
-  Two versions: the tools' artifacts were not published for 4.4.0, and those of 4.3.1 do not link against newer clients
-  (internal classes moved), so the tools run with the clients of their own version. Both sides get the same tools.
+  Two versions are needed. The tools' artifacts were not published for 4.4.0, and those of 4.3.1 do not link against newer clients
+  (internal classes moved), so the tools run with the clients of their own version. Both systems get the same tools.
 -->
 <project xmlns="http://maven.apache.org/POM/4.0.0"
          xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
@@ -49,7 +49,7 @@
       <id>broker</id>
       <dependencyManagement>
         <dependencies>
-          <!-- The broker asks for it in its own version, which is not published. -->
+          <!-- The broker depends on the matching version of this artifact, which is not published. -->
           <dependency>
             <groupId>org.apache.kafka</groupId>
             <artifactId>kafka-tools-api</artifactId>

@@ -1,4 +1,4 @@
-"""The Markdown table of docs/performance.md: every figure cold and warm, its ratio, and whether the target is met."""
+"""Generates the Markdown table in docs/performance.md: each cold and warm result, its ratio, and whether the target is met."""
 import json
 import re
 import statistics
@@ -9,9 +9,9 @@ WARM_PASS = 3
 
 @dataclass(frozen=True)
 class Target:
-    """Milena's figure divided by Kafka's must be at most (or at least) the limit."""
+    """Milena's result divided by Kafka's must be at most (or at least) the limit."""
 
-    workloads: str  # pattern of their names
+    workloads: str  # a regular expression for the workload names
     figure: str
     title: str
     unit: str
@@ -140,7 +140,7 @@ def _row(results, workload, target):
 
 
 def _fsync_rows(results):
-    """Not against Kafka: what the fsync mode costs against our own replicated mode, for 6 partitions."""
+    """Compares Milena's fsync mode with its replicated mode, for 6 partitions. Kafka is not involved."""
     cells, verdicts = [], []
     for phase in ('cold', 'warm'):
         replicated = results.median(phase, '1k-6p-all', 'milena', 'records_per_s')
@@ -154,7 +154,7 @@ def _fsync_rows(results):
 
 
 def _http_rows(results):
-    """Not against Kafka: JSON against the Kafka protocol of the same node, and what idle streams take."""
+    """Compares JSON over HTTP with the Kafka protocol on the same node, and reports the memory of idle streams."""
     rows = []
     for phase in ('cold', 'warm'):
         json_, kafka = (results.median(phase, name, 'milena', 'cpu_s_per_million') for name in ('http-json-1k', 'http-json-1k-by-kafka'))
@@ -167,7 +167,7 @@ def _http_rows(results):
 
 
 def _secured_start_rows(results):
-    """Not against Kafka: how much later a secured node acknowledges its first record than an open one."""
+    """Reports how much later a secured node acknowledges its first record than an unsecured one."""
     rows = []
     for phase, title in ('cold', 'an empty directory'), ('warm', 'the same again'):
         secured, open_ = (results.median(phase, 'secured-start', 'milena', how) for how in ('secured', 'open'))
@@ -178,7 +178,7 @@ def _secured_start_rows(results):
 
 
 def _targets(results, name):
-    """Those of a workload; in a secured run it has others, where any are set."""
+    """Returns the targets of a workload. A secured run uses the secured targets if the workload has any."""
     for targets in SECURED_TARGETS if results.header.get('secure') else [], TARGETS:
         if found := [target for target in targets if re.search(target.workloads, name)]:
             return found

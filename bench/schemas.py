@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""What the schema registry costs a fresh node that runs on this machine: schemas.py PID HTTP_PORT [TOPICS]. Needs wrk and jcmd."""
+"""Measures the schema registry's memory and CPU use on a fresh local node: schemas.py PID HTTP_PORT [TOPICS]. Requires wrk and jcmd."""
 import http.client
 import json
 import os
@@ -21,7 +21,7 @@ def live_mb(pid):
 
 
 def register(connection, subject, fields):
-    """Each schema is another one."""
+    """Registers a schema that is unique to the subject."""
     schema = {"type": "record", "name": subject.replace("-", "_"), "namespace": "com.example.shop",
               "fields": [{"name": f"field_{i}", "type": ["null", "string"], "default": None} for i in range(fields)]}
     body = json.dumps({"schema": json.dumps(schema)}).encode()
@@ -40,12 +40,12 @@ def main(pid, port, topics=10_000):
         register(connection, f"topic{topic}-value", 15)
     print(f"{2 * topics:,} schemas of 1 KB in {time.monotonic() - begin:.0f} s: {live_mb(pid) - heap:.1f} MB more of live heap,",
           f"{resident_mib(pid)[0] - resident:.0f} MiB more resident", flush=True)
-    for _ in range(6):  # the first rounds compile
+    for _ in range(6):  # the first rounds warm up the JIT compiler
         before = cpu_seconds(pid)
         told = run("wrk", "-t1", "-c100", "-d8s", f"http://127.0.0.1:{port}/schemas/ids/1?fetchMaxId=false&subject=first-value")
         assert "Non-2xx" not in told, told
         answers = int(re.search(r"(\d+) requests in", told)[1])
-        print(f"GET /schemas/ids/1: {answers / (cpu_seconds(pid) - before):,.0f} a CPU second", flush=True)
+        print(f"GET /schemas/ids/1: {answers / (cpu_seconds(pid) - before):,.0f} per CPU second", flush=True)
 
 
 if __name__ == "__main__":

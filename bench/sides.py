@@ -1,4 +1,4 @@
-"""The two systems: how each is started, paused, killed and stopped. Both listen on the loopback with default settings, or secured alike."""
+"""Starts, pauses, kills and stops the two systems. Both listen on the loopback interface, with default or equally secured settings."""
 import base64
 import os
 import shutil
@@ -22,7 +22,7 @@ class SideFailed(Exception):
 
 
 class Side:
-    """One process and its data directory. Subclasses say how to launch it."""
+    """A server process and its data directory. Subclasses define how to launch it."""
 
     name = '?'
     ports = ()
@@ -39,7 +39,7 @@ class Side:
         raise NotImplementedError
 
     def prepare(self):
-        """What comes before a first start and is not timed."""
+        """Performs the untimed setup before a first start."""
 
     def wipe(self):
         shutil.rmtree(self.directory, ignore_errors=True)
@@ -47,16 +47,16 @@ class Side:
         self.prepare()
 
     def start(self, topic, new_topic=True):
-        """Starts it; seconds until the first record was acknowledged."""
+        """Starts the server and returns the seconds until the first record is acknowledged."""
         taken = [port for port in self.ports if not machine.port_is_free(port)]
         if taken:
-            raise SideFailed('%s cannot start: port %d is taken (choose others with --port)' % (self.name, taken[0]))
+            raise SideFailed('%s cannot start: port %d is in use (choose other ports with --port)' % (self.name, taken[0]))
         begun = time.monotonic()
         self._launch()
         try:
             wire.first_record(self.endpoint, topic, begun + READY_TIMEOUT_S, new_topic)
         except wire.WireError as failure:
-            raise SideFailed('%s does not serve: %s; its log is in %s' % (self.name, failure, self.directory)) from None
+            raise SideFailed('%s did not become ready: %s; its log is in %s' % (self.name, failure, self.directory)) from None
         took = time.monotonic() - begun
         self._started()
         return took
@@ -65,7 +65,7 @@ class Side:
         pass
 
     def pause(self):
-        """Not one instruction until it is resumed: the side that waits costs the other nothing."""
+        """Suspends the process, so that the waiting system takes no CPU from the one being measured."""
         os.kill(self.pid, signal.SIGSTOP)
         self.paused = True
 
@@ -78,7 +78,7 @@ class Side:
         self._gone(30)
 
     def stop(self):
-        """Seconds it took; a process that does not end is killed."""
+        """Stops the server and returns the seconds that took. A process that does not exit is killed."""
         if self.pid is None:
             return 0.0
         begun = time.monotonic()
@@ -95,36 +95,36 @@ class Side:
 
     def _gone(self, limit_s):
         if not machine.await_end(self.pid, limit_s):
-            raise SideFailed('%s (pid %d) does not end' % (self.name, self.pid))
+            raise SideFailed('%s (pid %d) did not exit' % (self.name, self.pid))
         self.pid = None
-        until = time.monotonic() + 10  # the kernel closes the sockets of what was killed a little later
+        until = time.monotonic() + 10  # the kernel closes a killed process's sockets slightly later
         while not all(map(machine.port_is_free, self.ports)) and time.monotonic() < until:
             time.sleep(0.01)
 
 
 class Milena(Side):
-    """Through bin/milena, as a user starts it: default settings, its start-up caches made beforehand."""
+    """Milena, started through bin/milena as a user would, with default settings and prebuilt startup caches."""
 
     name = 'milena'
 
     def __init__(self, directory, tools, port, secure):
         super().__init__(directory, tools, secure)
-        self.ports = (port, port + 10000)  # of clients, of other nodes
+        self.ports = (port, port + 10000)  # the Kafka port and the inter-node port
         self._command = os.path.join(HOME, 'bin', 'milena')
         self._starter = None
         self._http = []
         self.http = None
 
     def serve_http(self, port):
-        """Has it an HTTP port from its next start on."""
+        """Enables the HTTP port from the next start on."""
         self.http = '127.0.0.1', port
         self.ports += (port,)
         self._http = ['--http', '127.0.0.1:%d' % port]
 
     def build(self):
         if subprocess.run([self._command, 'prepare'], stdin=subprocess.DEVNULL, stdout=2).returncode:
-            raise SystemExit('bench: Milena cannot be built: see above')
-        if self.secure:  # the first start of a secured node makes a cache of its own
+            raise SystemExit('bench: the Milena build failed: see the output above')
+        if self.secure:  # the first start of a secured node creates a separate cache
             self.wipe()
             for command in self._start_command(), [self._command, 'stop', '--data', self.directory]:
                 subprocess.run(command, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, check=True)
@@ -136,7 +136,7 @@ class Milena(Side):
     def _launch(self):
         pid_file = os.path.join(self.directory, 'milena.pid')
         if os.path.exists(pid_file):
-            os.remove(pid_file)  # of the process before, so that the next one found is the new one
+            os.remove(pid_file)  # remove the stale file, so that the pid read below is the new one
         log = open(os.path.join(self.directory, 'start.log'), 'ab')
         self._starter = subprocess.Popen(self._start_command(), stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True)
         log.close()
@@ -147,12 +147,12 @@ class Milena(Side):
                     self.pid = int(file.read())
             except (OSError, ValueError):
                 if self._starter.poll() not in (None, 0) or time.monotonic() > deadline:
-                    raise SideFailed('milena does not start: see %s/start.log' % self.directory) from None
+                    raise SideFailed('milena failed to start: see %s/start.log' % self.directory) from None
                 time.sleep(0.01)
 
     def _started(self):
         if self._starter.wait(60):
-            raise SideFailed('bin/milena start ended with %d: see %s/start.log' % (self._starter.returncode, self.directory))
+            raise SideFailed('bin/milena start exited with code %d: see %s/start.log' % (self._starter.returncode, self.directory))
 
 
 class Kafka(Side):
@@ -188,7 +188,7 @@ class Kafka(Side):
             raise SideFailed("Kafka's directory cannot be formatted: %s" % done.stdout[-1500:])
 
     def _secured(self):
-        """Makes a certificate and client.properties; settings for the kind of key, the cipher and the authorizer that Milena has."""
+        """Creates a certificate and client.properties. Returns settings that match Milena's key type, cipher and authorization."""
         key, trusted, keystore = (os.path.join(self.directory, name) for name in ('key.pem', 'trusted.pem', 'listener.pem'))
         subprocess.run(['openssl', 'req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-subj', '/CN=kafka',
                         '-addext', 'subjectAltName=IP:127.0.0.1', '-keyout', key, '-out', trusted], check=True, capture_output=True)
@@ -196,12 +196,12 @@ class Kafka(Side):
         login.write_properties(self.endpoint.properties, 'admin', KAFKA_PASSWORD, trusted)
         return ['listener.security.protocol.map=SASL_SSL:SASL_SSL,CONTROLLER:PLAINTEXT', 'inter.broker.listener.name=SASL_SSL',
                 'ssl.keystore.type=PEM', 'ssl.keystore.location=' + keystore, 'ssl.truststore.type=PEM', 'ssl.truststore.location=' + trusted,
-                'socket.listen.backlog.size=4096',  # with its 50, a crowd would measure how long TCP waits to try again
+                'socket.listen.backlog.size=4096',  # with the default of 50, a connection burst would measure TCP's retry delay
                 'ssl.cipher.suites=TLS_AES_128_GCM_SHA256', 'sasl.enabled.mechanisms=' + login.MECHANISM,
                 'sasl.mechanism.inter.broker.protocol=' + login.MECHANISM,
                 'listener.name.sasl_ssl.%s.sasl.jaas.config=%s' % (login.MECHANISM.lower(), login.jaas('admin', KAFKA_PASSWORD)),
                 'authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer',
-                'super.users=User:admin;User:ANONYMOUS']  # the broker, at its own controller
+                'super.users=User:admin;User:ANONYMOUS']  # the broker connects to its own controller as ANONYMOUS
 
     def _properties(self):
         return os.path.join(self.directory, 'server.properties')

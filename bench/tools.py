@@ -10,7 +10,7 @@ from machine import say
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 HOME = os.path.dirname(HERE)
-# What kafka-run-class.sh gives every tool, and the heap of the perf tools.
+# The flags that kafka-run-class.sh passes to every tool, and the heap size of the perf tools.
 STOCK_FLAGS = ['-server', '-XX:+UseG1GC', '-XX:MaxGCPauseMillis=20', '-XX:InitiatingHeapOccupancyPercent=35',
                '-XX:+ExplicitGCInvokesConcurrent', '-Djava.awt.headless=true']
 TOOL_HEAP = '-Xmx512M'
@@ -21,14 +21,14 @@ _PRODUCED = re.compile(
 
 
 class ToolFailed(Exception):
-    """A tool ended with an error, or did not say what it should."""
+    """A tool exited with an error or did not print the expected output."""
 
 
 def find_java():
     script = '. "%s/bin/java-home.sh" && echo "$JAVA_HOME"' % HOME
     found = subprocess.run(['bash', '-c', script], stdout=subprocess.PIPE, text=True)
     if found.returncode:
-        raise SystemExit(found.returncode)  # the script has said why
+        raise SystemExit(found.returncode)  # the script has already printed the reason
     return os.path.join(found.stdout.strip(), 'bin')
 
 
@@ -37,7 +37,7 @@ def _reaching(endpoint):
 
 
 class Tools:
-    """Runs one tool at a time. Everything it needs lies in a directory that may be kept between runs."""
+    """Runs one tool at a time. Its files are stored in a directory that can be reused across runs."""
 
     def __init__(self, directory):
         self._directory = directory
@@ -51,7 +51,7 @@ class Tools:
         return os.path.join(self._bin, 'java')
 
     def prepare(self):
-        """Jars and classes, so that nothing is fetched or compiled between measurements."""
+        """Fetches the jars and compiles the classes, so that neither happens between measurements."""
         self.jars('broker'), self.jars('tools')
         os.makedirs(self._classes, exist_ok=True)
         compile_ = [os.path.join(self._bin, 'javac'), '-nowarn', '-d', self._classes,
@@ -62,19 +62,19 @@ class Tools:
                        'appender.stderr.name = stderr\nappender.stderr.target = SYSTEM_ERR\nappender.stderr.layout.type = PatternLayout\n')
 
     def jars(self, profile):
-        """The class path of a profile of pom.xml."""
+        """Returns the class path of a profile in pom.xml, and fetches its jars if necessary."""
         directory = os.path.join(self._directory, 'jars', profile)
         done, pom = os.path.join(directory, '.complete'), os.path.join(HERE, 'pom.xml')
         if not os.path.exists(done) or os.path.getmtime(done) < os.path.getmtime(pom):
             say("bench: fetching Kafka's jars (%s) ..." % profile)
             command = ['mvn', '-q', '-B', '-ntp', '-f', pom, '-P', profile, 'prepare-package', '-Djars=' + directory]
             if subprocess.run(command, stdout=2).returncode:
-                raise SystemExit("bench: Kafka's jars cannot be fetched: see Maven's words above")
+                raise SystemExit("bench: could not fetch Kafka's jars: see Maven's output above")
             open(done, 'w').close()
         return os.path.join(directory, '*')
 
     def payloads(self, size_bytes):
-        """A file of 2000 different JSON-like lines of one size, the same on every machine; lz4 leaves about 75 % of 1 KiB."""
+        """Returns a deterministic file of 2000 distinct JSON-like lines of equal size. lz4 compresses a 1 KiB line to about 75%."""
         path = os.path.join(self._directory, 'payload-%d.txt' % size_bytes)
         if not os.path.exists(path):
             source = random.Random(size_bytes)
@@ -93,7 +93,7 @@ class Tools:
             self._current.wait()
 
     def _run(self, classpath, main, arguments):
-        """(what it printed, its CPU seconds)"""
+        """Runs a tool and returns (its output, its CPU seconds)."""
         command = [self.java, TOOL_HEAP, *STOCK_FLAGS, '-Dlog4j2.configurationFile=' + self._log_config,
                    '-cp', classpath, main, *map(str, arguments)]
         with tempfile.TemporaryFile() as output:
@@ -103,11 +103,11 @@ class Tools:
             output.seek(0)
             text = output.read().decode(errors='replace')
         if self._current.returncode:
-            raise ToolFailed('%s ended with %d: %s' % (main, self._current.returncode, text[-1500:]))
+            raise ToolFailed('%s exited with code %d: %s' % (main, self._current.returncode, text[-1500:]))
         return text, usage.ru_utime + usage.ru_stime
 
     def produce(self, endpoint, topic, records, size_bytes, settings, per_second=-1):
-        """ProducerPerformance; the figures are of its steady state, after a fifth of the records."""
+        """Runs ProducerPerformance. The results cover the steady state, after a fifth of the records."""
         text, cpu_s = self._run(self.jars('tools'), 'org.apache.kafka.tools.ProducerPerformance', [
             *_reaching(endpoint), '--topic', topic, '--num-records', records, '--throughput', per_second,
             '--payload-file', self.payloads(size_bytes), '--warmup-records', records // 5, '--reporting-interval', 3600_000,
@@ -121,7 +121,7 @@ class Tools:
                 'ack_p99_us': p99 * 1000, 'ack_p999_us': p999 * 1000}, cpu_s, records, records * size_bytes
 
     def consume(self, endpoint, topic, records, size_bytes):
-        """ConsumerPerformance, in a group of its own, from the beginning."""
+        """Runs ConsumerPerformance in a new group, from the beginning of the topic."""
         text, cpu_s = self._run(self.jars('tools'), 'org.apache.kafka.tools.ConsumerPerformance', [
             *_reaching(endpoint), '--topic', topic, '--num-records', records, '--hide-header',
             '--timeout', 30_000, '--reporting-interval', 3600_000])
@@ -132,7 +132,7 @@ class Tools:
         return {'records_per_s': float(row[9]), 'rebalance_ms': int(row[6])}, cpu_s, int(row[4]), int(row[4]) * size_bytes
 
     def latency(self, mode, endpoint, topic, size_bytes, **options):
-        """Latency.java: what the perf tools round to milliseconds, in microseconds."""
+        """Runs Latency.java, which reports microseconds where the perf tools round to milliseconds."""
         arguments = [mode, *_reaching(endpoint), '--topic', topic, '--size', size_bytes]
         for name, value in options.items():
             arguments += ['--' + name, value]
@@ -143,5 +143,5 @@ class Tools:
         figures = json.loads(rows[-1])
         records = figures.pop('records')
         if figures.pop('failed') or figures.pop('missing'):
-            raise ToolFailed('records were refused or not read: %s' % rows[-1])
+            raise ToolFailed('records were rejected or not read: %s' % rows[-1])
         return figures, cpu_s, records, records * size_bytes

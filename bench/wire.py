@@ -1,6 +1,6 @@
 """Just enough of the Kafka protocol to create and delete topics and to produce one record, without starting a JVM.
 
-Start-up is timed with it: a request of a few bytes every few milliseconds costs the machine nothing.
+It is used to time startup, because a tiny request every few milliseconds adds no measurable load.
 """
 import socket
 import struct
@@ -15,14 +15,14 @@ CREATE_AGAIN = {6, 7, 14, 15, 38, 41}  # no leader, timed out, loading, no coord
 
 
 class WireError(Exception):
-    """The server answered with an error, or not at all."""
+    """The server returned an error or did not respond."""
 
 
 class Endpoint(NamedTuple):
-    """Where clients connect, and how."""
+    """The address and security settings with which clients connect."""
 
     address: tuple  # host, port
-    properties: Optional[str]  # a client.properties, where they log in over TLS
+    properties: Optional[str]  # the path of a client.properties file, if clients authenticate over TLS
 
     def __str__(self):
         return '%s:%d' % self.address
@@ -77,12 +77,12 @@ def is_whole(answer):
 
 
 def login_steps(user, password):
-    """Yields each request of a login, as stock clients do it, and is sent its answer; yields None at the end."""
+    """Yields the authentication requests that a standard client sends, and receives each response. Yields None at the end."""
     def authenticate(message):
         reader = _Reader((yield _frame(SASL_AUTHENTICATE, 1, struct.pack('>i', len(message)) + message.encode())))
         error, reason = reader.take('h'), reader.text()
         if error != NONE:
-            raise WireError('%s cannot log in: error %d, %s' % (user, error, reason))
+            raise WireError('authentication failed for %s: error %d, %s' % (user, error, reason))
         return reader.text('i')
 
     yield _frame(API_VERSIONS, 0, b'')
@@ -94,7 +94,7 @@ def login_steps(user, password):
 
 
 def _exchange(endpoint, request, timeout_s):
-    """The answer, on a connection of its own."""
+    """Sends a request on a new connection and returns the response."""
     def ask(frame):
         connection.sendall(frame)
         data = b''
@@ -124,7 +124,7 @@ def leaders_request(topic):
 
 
 def leaders_in(answer):
-    """The leader's node id of every partition of the topic, -1 for none; an empty list when there is no such topic."""
+    """Returns the leader ID of each partition of the topic (-1 for none), or an empty list if the topic does not exist."""
     reader = _Reader(answer)
     reader.take('i')
     for _ in reader.each():
@@ -195,7 +195,7 @@ def _crc32c(data):
 
 
 def _batch_of_one(value):
-    """A batch of magic 2 with one record, no key, no headers; value below 64 bytes, so that every varint is one byte."""
+    """Builds a magic 2 batch with one record, without key or headers. The value must be under 64 bytes, so that every varint is one byte."""
     zigzag = lambda number: bytes([number * 2])
     body = b'\0' + zigzag(0) + zigzag(0) + b'\x01' + zigzag(len(value)) + value + zigzag(0)
     record = zigzag(len(body)) + body
@@ -206,7 +206,7 @@ def _batch_of_one(value):
 
 
 def produce_one(endpoint, topic, timeout_s=10.0):
-    """Produces one record to partition 0 with acks=all; Kafka's error code."""
+    """Produces one record to partition 0 with acks=all, and returns the Kafka error code."""
     records = _batch_of_one(b'hello')
     body = _Writer().text(None).put('hi', -1, 10_000).put('i', 1).text(topic).put('iii', 1, 0, len(records)).bytes() + records
     reader = _request(endpoint, PRODUCE, 3, body, timeout_s)
@@ -222,7 +222,7 @@ def first_record(endpoint, topic, deadline, new_topic=True):
                 break
         except OSError:
             if time.monotonic() > deadline:
-                raise WireError('nothing listens on %s:%d' % endpoint.address) from None
+                raise WireError('no server is listening on %s:%d' % endpoint.address) from None
             time.sleep(0.004)
     if new_topic:
         create_topic(endpoint, topic, 1, timeout_s=deadline - time.monotonic())

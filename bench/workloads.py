@@ -1,4 +1,4 @@
-"""What both sides have to do, in the order in which they do it."""
+"""The workloads for both systems, in the order in which they run."""
 from dataclasses import dataclass, field
 from typing import Callable, Optional
 
@@ -10,13 +10,13 @@ KIB, SMALL = 1024, 100
 
 @dataclass
 class Workload:
-    """One piece of work on a topic of its own, or on the topic that an earlier workload has filled."""
+    """A workload that runs on its own topic, or on a topic that an earlier workload has filled."""
 
     name: str
     partitions: int
     run: Callable  # (tools, endpoint, topic) -> figures, CPU seconds of the tool, records, bytes of their values
     reads: Optional[str] = None
-    settings: dict = field(default_factory=dict)  # of the topic
+    settings: dict = field(default_factory=dict)  # topic settings
     sides: tuple = ('milena', 'kafka')
     quick: bool = False
 
@@ -26,17 +26,17 @@ class Workload:
 
 @dataclass
 class HttpWorkload(Workload):
-    """One for Milena's HTTP port. Run is given the side, which has the port."""
+    """A workload for Milena's HTTP port. Its `run` receives the Side, which has the HTTP address."""
 
     sides: tuple = ('milena',)
-    kafka: Optional[Callable] = None  # what Kafka does in its place, as run of other workloads
+    kafka: Optional[Callable] = None  # the equivalent workload for Kafka, with the same signature as Workload.run
 
     def measure(self, tools, side, topic):
         return self.run(side, topic) if side.name == 'milena' else self.kafka(tools, side.endpoint, topic)
 
 
 def http_workloads(scale):
-    """Only when they are asked for: a node of the others has no HTTP port."""
+    """Returns the HTTP workloads. They run only on request, because the other workloads do not use an HTTP port."""
     read, sent = max(2000, int(400_000 * scale)), max(2000, int(1_000_000 * scale))
     batches = {'acks': 'all', 'linger.ms': 5, 'batch.size': http_load.BATCH * (KIB + 16)}
     return [
@@ -52,7 +52,7 @@ def http_workloads(scale):
 
 
 def secured_workloads(scale):
-    """Only where clients log in. Reading is longer than elsewhere: compiling the JDK's TLS costs more than a short read does."""
+    """Returns the workloads for secured runs. Reads are longer here, because JIT-compiling the JDK's TLS code would dominate a short read."""
     records = max(2000, int(2_500_000 * scale))
     large_batches = {'acks': '1', 'batch.size': 262_144, 'linger.ms': 20}
     return [
@@ -63,7 +63,7 @@ def secured_workloads(scale):
 
 
 def workloads(scale):
-    """All of them. Scale makes those without a fixed rate longer or shorter."""
+    """Returns the standard workloads. `scale` adjusts the length of those without a fixed rate."""
     found = []
     kib_records, small_records = max(2000, int(400_000 * scale)), max(10_000, int(2_500_000 * scale))
     requests = max(1000, int(60_000 * scale))

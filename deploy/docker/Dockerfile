@@ -1,5 +1,5 @@
-# One node in a container, where what is written for apache/kafka and confluentinc/cp-kafka finds its variables, paths and scripts
-# (deploy/README.md). From the root of the repository: docker build -f deploy/docker/Dockerfile -t milena .
+# An image that runs one node. It supports the environment variables, paths and scripts of apache/kafka and confluentinc/cp-kafka
+# (deploy/README.md). Build it from the repository root: docker build -f deploy/docker/Dockerfile -t milena .
 #   docker run -p 9092:9092 -v milena:/var/lib/kafka/data milena
 FROM maven:3-eclipse-temurin-25 AS build
 WORKDIR /src
@@ -19,13 +19,13 @@ COPY bin bin
 COPY deploy/docker deploy/docker
 COPY deploy/kubernetes/start-pod.sh deploy/kubernetes/
 ENV MILENA_BUILD=off MILENA_DATA=/var/lib/kafka/data PATH=/opt/milena/bin:/opt/kafka/bin:$PATH
-# The caches for fast starts; a node runs without them too.
+# 'prepare' creates the startup caches. They are optional, but make the node start faster.
 RUN deploy/docker/install.sh && bin/milena prepare
-# Testcontainers writes files where it is.
+# Testcontainers writes files to the working directory.
 WORKDIR /opt/kafka
 USER 1000
 VOLUME /var/lib/kafka/data
 EXPOSE 9092 19092 8080
-# No entry point: what follows the image's name is a command, such as milena topics list. Each script becomes the next one's process
-# and in the end the node's, so SIGTERM reaches it.
+# There is no entry point, so arguments after the image name are a command, such as milena topics list. Each script execs the next,
+# and the last one execs the node, so the node receives SIGTERM.
 CMD ["/etc/kafka/docker/run"]

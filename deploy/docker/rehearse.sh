@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Runs a command as in a container of the image, without an engine: rehearse.sh DIR [VARIABLE=VALUE...] COMMAND...
-# It sees this machine's files, laid out by install.sh as the Dockerfile has it, with a network, processes and a host name ("broker")
-# of its own; what it changes is kept in DIR. HOSTS may have further names for it. As root, on Linux; Milena must be built (mvn package).
+# Runs a command in a simulated container of the image, without a container engine: rehearse.sh DIR [VARIABLE=VALUE...] COMMAND...
+# The command sees this machine's files with the layout of install.sh, and has its own network, processes and host name ("broker").
+# File changes are stored in DIR. HOSTS can list additional host names. Requires root, Linux and a built Milena (mvn package).
 set -euo pipefail
 
 home=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")/../.." && pwd)
@@ -9,7 +9,7 @@ mkdir -p -- "$1"
 dir=$(cd -- "$1" && pwd)
 shift
 
-inside() {  # inside DIR HOME COMMAND...: in namespaces of its own
+inside() {  # inside DIR HOME COMMAND...: runs inside the new namespaces
   local dir=$1 home=$2 root=$1/root
   shift 2
   mkdir -p "$dir"/{changes,work,root}

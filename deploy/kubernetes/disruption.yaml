@@ -1,4 +1,4 @@
-# Draining machines takes one node at a time: two of three keep every partition and the metadata group going.
+# Evict one Milena node at a time. The other two keep every partition and the metadata quorum available.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

@@ -1,4 +1,4 @@
-# The port between nodes trusts who connects to it: only nodes may.
+# The inter-node port trusts its peers, so only Milena pods may connect to it.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

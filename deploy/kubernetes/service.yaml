@@ -1,4 +1,4 @@
-# The names of the pods. They must resolve before a pod is ready: nodes find each other by them while they start.
+# Provides the pods' DNS names. They must resolve before a pod is ready, because nodes use them to find each other during startup.
 apiVersion: v1
 kind: Service
 metadata:
@@ -13,7 +13,7 @@ spec:
     - {name: cluster, port: 19092, targetPort: cluster}
     - {name: http, port: 8080, targetPort: http}
 ---
-# What clients in this Kubernetes cluster bootstrap from: milena-bootstrap:9092, any node that is ready.
+# The bootstrap address for clients in this Kubernetes cluster: milena-bootstrap:9092 routes to any ready node.
 apiVersion: v1
 kind: Service
 metadata:

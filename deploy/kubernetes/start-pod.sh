@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# What a pod of the StatefulSet runs: a node whose id and name come from the pod's ordinal. It joins the pods it names; when all of
-# them are new, they found a cluster together.
+# Starts the node in a StatefulSet pod. The node ID and host name are derived from the pod's ordinal. The node joins the first
+# CONTACTS pods. If all of them are new, they bootstrap a cluster together.
 set -euo pipefail
 
-: "${POD_NAME:?}" "${POD_NAMESPACE:?}" "${SERVICE:?the headless service}" "${CONTACTS:?how many pods to ask, from the first on}"
+: "${POD_NAME:?}" "${POD_NAMESPACE:?}" "${SERVICE:?the headless service}" "${CONTACTS:?the number of pods to contact, starting at ordinal 0}"
 ordinal=${POD_NAME##*-}
 
 address() { echo "${POD_NAME%-*}-$1.$SERVICE.$POD_NAMESPACE.svc:9092"; }  # address ORDINAL

@@ -6,8 +6,8 @@ metadata:
 spec:
   serviceName: milena
   replicas: 3
-  # All at once: after an outage a node is ready only once a majority runs, so none may wait for another to be ready.
-  # A rolling update still goes pod by pod.
+  # Start all pods at once. After an outage, no node becomes ready until a majority is running, so ordered startup would deadlock.
+  # A rolling update still replaces one pod at a time.
   podManagementPolicy: Parallel
   selector:
     matchLabels: {app.kubernetes.io/name: milena}
@@ -38,7 +38,7 @@ spec:
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
             - name: POD_NAMESPACE
               valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
-            # The zone, which Kubernetes tells a pod from 1.35 on; empty before, see deploy/README.md.
+            # The pod's zone. Kubernetes provides it from 1.35 on, and it is empty on older versions (see deploy/README.md).
             - name: RACK
               valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}
             - {name: MILENA_DATA, value: /var/lib/milena}
@@ -48,7 +48,7 @@ spec:
             - {name: kafka, containerPort: 9092}
             - {name: cluster, containerPort: 19092}
             - {name: http, containerPort: 8080}
-          # A start waits for a majority of the nodes and recovers logs: that is no reason to kill it.
+          # Startup can be slow, because the node waits for a majority and recovers its logs. Do not kill it meanwhile.
           startupProbe:
             httpGet: {path: /health/live, port: http}
             periodSeconds: 5
@@ -64,7 +64,7 @@ spec:
             timeoutSeconds: 2
           resources:
             requests: {cpu: "1", memory: 1Gi}
-            # No CPU limit: throttling looks like a stalled node. The page cache counts towards memory, and is given back.
+            # There is no CPU limit, because a throttled node appears stalled. The page cache counts toward the memory limit but is reclaimable.
             limits: {memory: 4Gi}
           securityContext:
             allowPrivilegeEscalation: false

@@ -1,4 +1,4 @@
-# Prometheus alerts for Milena. Scrape every node: GET /metrics on its HTTP port (docs/http.md names the metrics).
+# Prometheus alerts for Milena. Scrape every node: GET /metrics on its HTTP port (docs/http.md lists the metrics).
 groups:
   - name: milena
     rules:
@@ -7,35 +7,35 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "Node {{ $labels.instance }} does not answer"
-          description: "Its process is gone, stalled or cut off. Partitions with other replicas in sync go on."
+          summary: "Node {{ $labels.instance }} is not responding"
+          description: "The process has exited, has stalled or is unreachable. Partitions with other in-sync replicas remain available."
       - alert: MilenaNodeNotReady
         expr: milena_ready == 0
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "Node {{ $labels.instance }} has been starting for 10 minutes"
-          description: "GET /health/ready says how many logs are open; its log says what it recovers."
+          description: "GET /health/ready reports how many partition logs are open. The node's log shows what it is recovering."
       - alert: MilenaPartitionsOffline
         expr: max(milena_offline_partitions) > 0
         for: 30s
         labels: {severity: critical}
         annotations:
           summary: "{{ $value }} partitions have no leader"
-          description: "They can be neither written nor read. Start the nodes that hold them: milena topics describe names them."
+          description: "These partitions cannot be written or read. Start the nodes that host their replicas; 'bin/milena topics describe' lists them."
       - alert: MilenaReplicaOffline
         expr: milena_replicas{role="offline"} > 0
         for: 30s
         labels: {severity: critical}
         annotations:
           summary: "{{ $value }} logs on {{ $labels.instance }} have failed"
-          description: "A disk error, or damage that was found at the start. The node's log names each with its reason."
+          description: "The cause is a disk error, or corruption that was detected at startup. The node's log lists each partition with the reason."
       - alert: MilenaUnderReplicated
         expr: sum(milena_under_replicated_partitions) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} partitions have fewer in-sync replicas than they should"
+          summary: "{{ $value }} partitions are under-replicated"
           description: "One more failure may stop writes (min.insync.replicas). Look for nodes that are down, fenced or slow."
       - alert: MilenaNodeFenced
         expr: max(milena_nodes_fenced) > 0
@@ -43,39 +43,39 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} nodes are fenced"
-          description: "They are registered, and not heard of by the metadata leader."
+          description: "These nodes are registered, but the leader of the metadata quorum is not receiving their heartbeats."
       - alert: MilenaConsumerGroupBehind
         expr: max by (group) (milena_group_lag_seconds) > 600
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "Consumer group {{ $labels.group }} is {{ $value | humanizeDuration }} behind"
-          description: "'bin/milena groups describe {{ $labels.group }}' shows in which partitions, and who reads them."
+          description: "'bin/milena groups describe {{ $labels.group }}' shows the lag and the consumer of each partition."
       - alert: MilenaConsumerGroupLagUnknown
         expr: max by (group) (milena_group_lag_unknown_partitions) > 0
         for: 30m
         labels: {severity: warning}
         annotations:
           summary: "The lag of consumer group {{ $labels.group }} is unknown in {{ $value }} partitions"
-          description: "They hold records but have no committed offset, or have no leader. See 'bin/milena groups describe {{ $labels.group }}'."
+          description: "These partitions hold records but have no committed offset, or have no leader. See 'bin/milena groups describe {{ $labels.group }}'."
       - alert: MilenaMalformedConnections
         expr: rate(milena_kafka_connections_malformed_total[5m]) > 0.1
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "Clients of {{ $labels.instance }} send what is not the Kafka protocol"
-          description: "The node's log names the peers and the reasons."
+          summary: "Clients of {{ $labels.instance }} are sending malformed Kafka requests"
+          description: "The node's log lists the peers and the reasons."
       - alert: MilenaFileDescriptors
         expr: process_files_open_files / process_files_max_files > 0.8
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its file descriptors"
-          description: "Raise its limit (LimitNOFILE), or have fewer partitions or connections."
+          description: "Raise the open file limit (LimitNOFILE), or reduce the number of partitions or connections."
       - alert: MilenaHttpErrors
         expr: sum by (instance) (rate(milena_http_requests_seconds_count{status=~"5.."}[5m])) > 1
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "The HTTP port of {{ $labels.instance }} answers {{ $value }} requests a second with errors of its own"
-          description: "milena_http_requests_seconds_count by resource and status says which."
+          summary: "The HTTP port of {{ $labels.instance }} returns {{ $value }} server errors (5xx) per second"
+          description: "Group milena_http_requests_seconds_count by resource and status to find the failing requests."

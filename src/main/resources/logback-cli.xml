@@ -1,4 +1,4 @@
-<!-- What the milena command logs with the option debug; without it the clients' log is off. -->
+<!-- Logging for the milena command with the debug option. Without that option, client logging is disabled. -->
 <configuration>
   <appender name="STDERR" class="ch.qos.logback.core.ConsoleAppender">
     <target>System.err</target>
