@@ -28,9 +28,10 @@ import org.apache.kafka.common.security.token.delegation.DelegationToken;
 import org.apache.kafka.common.utils.Utils;
 
 /**
- * What a client must know to get into a cluster, open or secured, by Kafka's protocol and by HTTP.
+ * The settings that a client needs to connect to an open or secured cluster over the Kafka protocol
+ * or HTTP.
  *
- * @param settings of the Java client: {@code bootstrap.servers}, and those of TLS and of a login
+ * @param settings the Java client's {@code bootstrap.servers}, TLS and SASL settings
  */
 public record ClientAccess(Map<String, String> settings) {
 
@@ -40,22 +41,27 @@ public record ClientAccess(Map<String, String> settings) {
     settings = Map.copyOf(settings);
   }
 
-  /** To a cluster that lets everybody in. */
+  /** Returns access to a cluster without authentication. */
   public static ClientAccess open(String bootstrap) {
     return new ClientAccess(Map.of("bootstrap.servers", bootstrap));
   }
 
-  /** By what a secured node has left in its data directory. */
+  /**
+   * Returns the administrator's access from the client properties in a secured node's data
+   * directory.
+   */
   public static ClientAccess administrator(String bootstrap, Path data) throws IOException {
     return read(data.resolve(ClientProperties.NAME)).changed("bootstrap.servers", bootstrap);
   }
 
-  /** From a file of properties. */
+  /** Reads the settings from a properties file. */
   public static ClientAccess read(Path file) throws IOException {
     return new ClientAccess(Utils.propsToStringMap(Utils.loadProps(file.toString())));
   }
 
-  /** Writes a file of properties, for a client in another process, and returns it. */
+  /**
+   * Writes the settings to a properties file for a client in another process, and returns the file.
+   */
   public Path write(Path file) throws IOException {
     try (Writer writer = Files.newBufferedWriter(file)) {
       Utils.mkProperties(settings).store(writer, null);
@@ -63,7 +69,7 @@ public record ClientAccess(Map<String, String> settings) {
     return file;
   }
 
-  /** To the same secured cluster, for another user of SCRAM. */
+  /** Returns access to the same secured cluster as another SCRAM user. */
   public ClientAccess as(String user, String password) {
     return changed(
         LOGIN,
@@ -77,7 +83,7 @@ public record ClientAccess(Map<String, String> settings) {
     return new ClientAccess(all);
   }
 
-  /** All settings of a client, of which its own win. */
+  /** Returns these settings merged with the given ones, which take precedence. */
   public Map<String, Object> with(Map<String, ?> own) {
     Map<String, Object> all = new HashMap<>(settings);
     all.putAll(own);
@@ -100,12 +106,12 @@ public record ClientAccess(Map<String, String> settings) {
     return settings.get(LOGIN).replaceFirst(".*" + option + "=\"(.*?)\".*", "$1");
   }
 
-  /** The file with the certificate of a secured cluster's authority. */
+  /** Returns the file that holds a secured cluster's CA certificate. */
   public Path trusted() {
     return Path.of(settings.get("ssl.truststore.location"));
   }
 
-  /** What a token to join is made of. */
+  /** Creates the delegation token that a join token is based on. */
   public DelegationToken delegationTokenToJoin(Duration life) throws Exception {
     try (Admin admin = admin()) {
       return admin
@@ -118,7 +124,7 @@ public record ClientAccess(Map<String, String> settings) {
     }
   }
 
-  /** Lets one more node into a secured cluster, as that of {@code bin/milena token} does. */
+  /** Creates a token that lets one node join a secured cluster, like {@code bin/milena token}. */
   public String joinToken(Duration life) throws Exception {
     DelegationToken made = delegationTokenToJoin(life);
     return new JoinToken(
@@ -128,7 +134,7 @@ public record ClientAccess(Map<String, String> settings) {
         .text();
   }
 
-  /** One that trusts the cluster's certificates. */
+  /** Returns an HTTP client that trusts the cluster's certificates. */
   public HttpClient httpClient() {
     if (!isSecured()) {
       return HttpClient.newHttpClient();
@@ -140,7 +146,7 @@ public record ClientAccess(Map<String, String> settings) {
   }
 
   /**
-   * A request with the login, if there is one.
+   * Returns a request builder, with credentials if the cluster is secured.
    *
    * @param location HOST:PORT/PATH
    */
@@ -150,7 +156,7 @@ public record ClientAccess(Map<String, String> settings) {
         : HttpRequest.newBuilder(URI.create("http://" + location));
   }
 
-  /** Opens a WebSocket likewise. */
+  /** Opens a WebSocket, with credentials if the cluster is secured. */
   public CompletableFuture<WebSocket> webSocket(
       HttpClient client, String location, WebSocket.Listener listener) {
     WebSocket.Builder builder = client.newWebSocketBuilder();

@@ -12,7 +12,10 @@ import java.util.Properties;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the container's {@code configure} makes of its environment; it is run by bash as it is. */
+/**
+ * Tests how the container's {@code configure} script translates environment variables. The
+ * unmodified script runs in bash.
+ */
 class ContainerConfigurationTest {
 
   @TempDir Path directory;
@@ -146,7 +149,7 @@ class ContainerConfigurationTest {
   }
 
   @Test
-  void whatIsForTheJvmForScriptsOrFromKubernetesIsNoSetting() throws Exception {
+  void ignoresJvmScriptAndKubernetesVariables() throws Exception {
     Map<String, String> settings =
         configured(
             Map.of(
@@ -162,7 +165,7 @@ class ContainerConfigurationTest {
   }
 
   @Test
-  void theNodeListensWhereItIsAdvertisedIfNothingElseIsSaid() throws Exception {
+  void derivesListenersFromAdvertisedListenersByDefault() throws Exception {
     String advertised = "PLAINTEXT://kafka:29092,PLAINTEXT_HOST://[::1]:9092";
     assertThat(configured(Map.of("KAFKA_ADVERTISED_LISTENERS", advertised)))
         .containsEntry("listeners", "PLAINTEXT://0.0.0.0:29092,PLAINTEXT_HOST://0.0.0.0:9092")

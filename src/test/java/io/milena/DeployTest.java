@@ -17,7 +17,7 @@ import org.yaml.snakeyaml.LoaderOptions;
 import org.yaml.snakeyaml.Yaml;
 import org.yaml.snakeyaml.constructor.SafeConstructor;
 
-/** What is in deploy/ parses and fits together; no orchestrator is asked. */
+/** Tests that the files in deploy/ parse and are consistent, without using an orchestrator. */
 class DeployTest {
 
   private static final Path DEPLOY = Path.of("deploy").toAbsolutePath();
@@ -47,7 +47,7 @@ class DeployTest {
     return documents;
   }
 
-  /** Every object of the kustomization by kind and name. */
+  /** Returns all objects of the kustomization, keyed by kind and name. */
   private static Map<String, Object> objects() throws IOException {
     Object kustomization = parse(KUBERNETES.resolve("kustomization.yaml")).getFirst();
     Map<String, Object> objects = new LinkedHashMap<>();
@@ -101,7 +101,7 @@ class DeployTest {
   }
 
   @Test
-  void eachPodJoinsAllOfThemUnderANameAndAnIdOfItsOwn() throws Exception {
+  void eachPodJoinsAllContactsWithItsOwnNameAndId() throws Exception {
     String all =
         "--join"
             + " milena-0.milena.space.svc:9092,milena-1.milena.space.svc:9092,milena-2.milena.space.svc:9092";
@@ -111,13 +111,16 @@ class DeployTest {
         .doesNotContain("broker.rack")
         .endsWith(all);
     assertThat(started("milena-3", "zone-b"))
-        .as("one more than are asked")
+        .as("a pod that is not one of the contacts")
         .contains(
             "-o node.id=4 ", "advertised.listeners=PLAINTEXT://milena-3.milena.space.svc:9092 ")
         .endsWith(all);
   }
 
-  /** What start-pod.sh runs, with a command in place of bin/milena that prints its arguments. */
+  /**
+   * Returns the arguments that start-pod.sh passes to bin/milena, which is replaced by {@code
+   * echo}.
+   */
   private static String started(String pod, String rack) throws Exception {
     ProcessBuilder builder =
         new ProcessBuilder("bash", KUBERNETES.resolve("start-pod.sh").toString());

@@ -8,13 +8,13 @@ import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
- * The build runs a failed test once more, as its machine may have stalled. A test that has found a
- * {@link BrokenPromise} fails then at once, and says what was found first. JUnit has every test
- * pass through here.
+ * A JUnit extension, applied to every test, that prevents retries from hiding a {@link
+ * BrokenPromise}. The build reruns a failed test once, because the machine may have stalled. If the
+ * first run found a violation, the rerun fails immediately and reports it.
  */
 public final class FinalVerdicts implements BeforeEachCallback, AfterTestExecutionCallback {
 
-  /** Of this build, from the POM; null where a test is run by other means, which do not repeat. */
+  /** The ID of this build, from the POM. It is null outside Maven, where tests are not retried. */
   private static final String BUILD = System.getProperty("milena.build");
 
   private static final Path DIRECTORY = Path.of("target", "broken-promises");
@@ -39,7 +39,10 @@ public final class FinalVerdicts implements BeforeEachCallback, AfterTestExecuti
     }
   }
 
-  /** A file for each test, as its other parameters are other tests. */
+  /**
+   * Returns the file for a test's violation. Each invocation of a parameterized test has its own
+   * file.
+   */
   private static Path finding(ExtensionContext context) {
     String test = context.getUniqueId().replaceAll("[^A-Za-z0-9.#-]+", "_");
     return DIRECTORY.resolve(BUILD.replace(':', '-')).resolve(test + ".txt");

@@ -9,7 +9,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Every source file is as google-java-format writes it; {@code bin/format} makes it so. */
+/**
+ * Checks that every source file is formatted with google-java-format. Run {@code bin/format} to fix
+ * failures.
+ */
 class FormatTest {
 
   @Test

@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Optional;
 
-/** A small file system of its own, which can be filled to the last block and freed again. */
+/** A small dedicated file system that can be filled completely and freed again. */
 public final class SmallDisk implements AutoCloseable {
 
   private final Path root;
@@ -18,10 +18,10 @@ public final class SmallDisk implements AutoCloseable {
   }
 
   /**
-   * Mounts one on a directory, which is created.
+   * Creates a directory and mounts a file system on it.
    *
-   * @param size such as 16m
-   * @return empty where mounting is not allowed
+   * @param size the size, such as 16m
+   * @return the disk, or empty if mounting is not permitted
    */
   public static Optional<SmallDisk> mount(Path root, String size) throws Exception {
     Files.createDirectories(root);
@@ -46,7 +46,7 @@ public final class SmallDisk implements AutoCloseable {
     return root;
   }
 
-  /** Takes all the space there is. */
+  /** Fills all remaining space. */
   public void fill() throws IOException {
     ByteBuffer bytes = ByteBuffer.allocate(4096);
     try (FileChannel channel =
@@ -62,7 +62,7 @@ public final class SmallDisk implements AutoCloseable {
     }
   }
 
-  /** Gives the space back. */
+  /** Frees the space that {@link #fill} used. */
   public void free() throws IOException {
     Files.deleteIfExists(ballast());
   }

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The command against a node: what it says and what it ends with. */
+/** Tests the output and exit codes of the CLI against a running node. */
 @Timeout(120)
 class CliOnNodeTest {
 
@@ -77,7 +77,7 @@ class CliOnNodeTest {
     "3, groups describe nobody",
     "5, topics create known",
   })
-  void whatIsRefusedEndsAsTheHelpSays(int exitCode, String arguments) {
+  void rejectedCommandsExitWithDocumentedCode(int exitCode, String arguments) {
     assertThat(run("topics create known --partitions 1 --if-not-exists")).isEqualTo(ExitCode.OK);
     if (exitCode == ExitCode.NOT_FOUND) {
       assertThat(run("topics delete known")).isEqualTo(ExitCode.OK);
@@ -91,7 +91,7 @@ class CliOnNodeTest {
 
   @ParameterizedTest
   @CsvSource({"topics delete", "topics describe", "groups delete", "groups describe"})
-  void ofSeveralThingsEachIsInTheReportAndTheFailureIsJsonToo(String command) throws Exception {
+  void bulkCommandReportsEachItemAndFailureAsJson(String command) throws Exception {
     assertThat(run(command + " nowhere neither --output json")).isEqualTo(ExitCode.NOT_FOUND);
     JsonMapper json = JsonMapper.builder().build();
     JsonNode report = json.readTree(out.toString());
@@ -106,8 +106,8 @@ class CliOnNodeTest {
   }
 
   @Test
-  void aGroupThatIsNotOfConsumersIsDescribedHereAndByHttp() throws Exception {
-    run("groups describe workers"); // Until it has a coordinator.
+  void describesNonConsumerGroupInCliAndOverHttp() throws Exception {
+    run("groups describe workers"); // This waits until the group has a coordinator.
     String member;
     try (WireClient worker = new WireClient(node.node().kafkaAddresses().getFirst().port())) {
       JoinGroupRequestData join =
@@ -145,13 +145,13 @@ class CliOnNodeTest {
   }
 
   @Test
-  void aRefusedTopicIsNotFollowedByACountOfNothing() {
+  void printsNoRecordCountAfterRejectedTopic() {
     assertThat(run("produce bad!name LINES")).isEqualTo(ExitCode.USAGE);
     assertThat(err.toString()).contains("bad!name").doesNotContain("produced");
   }
 
   @Test
-  void anOffsetThatAGroupCannotBeMovedToIsTold() throws Exception {
+  void resetOffsetsReportsOutOfRangeOffset() throws Exception {
     assertThat(run("topics create moved --partitions 1")).isEqualTo(ExitCode.OK);
     assertThat(run("produce moved LINES")).isEqualTo(ExitCode.OK);
     assertThat(run("groups reset-offsets mover --topic moved --to 999 --execute"))
@@ -168,7 +168,7 @@ class CliOnNodeTest {
   }
 
   @Test
-  void aLineForAPartitionThatIsNotThereIsRefusedOrGoesByItsKey() throws Exception {
+  void rejectsLineForUnknownPartitionUnlessPartitionedByKey() throws Exception {
     Path file = Files.writeString(directory.resolve("far"), "{\"value\":\"v\",\"partition\":7}\n");
     assertThat(run("topics create narrow --partitions 2")).isEqualTo(ExitCode.OK);
     assertThat(run("produce narrow --input json " + file)).isEqualTo(ExitCode.NOT_FOUND);
@@ -202,20 +202,20 @@ class CliOnNodeTest {
   }
 
   @Test
-  void bytesOfAnArgumentThatAreNoTextAreNotSentAsQuestionMarks() {
+  void rejectsArgumentWithUndecodableBytes() {
     assertThat(run("produce known --key caf\ufffd LINES")).isEqualTo(ExitCode.USAGE);
     assertThat(err.toString()).contains("keyBase64");
   }
 
   @Test
-  void nothingToSendToATopicThatExistsIsNoError() {
+  void emptyInputForExistingTopicSucceeds() {
     assertThat(run("topics create empty")).isEqualTo(ExitCode.OK);
     assertThat(run("produce empty /dev/null")).isEqualTo(ExitCode.OK);
     assertThat(err.toString()).contains("produced 0 records");
   }
 
   @Test
-  void anOffsetThatOnlySomePartitionsHaveIsARemark() {
+  void warnsIfOnlySomePartitionsHaveOffset() {
     assertThat(run("topics create uneven --partitions 2")).isEqualTo(ExitCode.OK);
     assertThat(run("produce uneven --partition 1 LINES")).isEqualTo(ExitCode.OK);
     assertThat(run("consume uneven --offset 2 --format ")).isEqualTo(ExitCode.OK);
@@ -225,7 +225,7 @@ class CliOnNodeTest {
   }
 
   @Test
-  void theClusterIsShownForPeopleAndForScripts() {
+  void clusterCommandPrintsTextAndJson() {
     assertThat(run("topics create shown --partitions 3")).isEqualTo(ExitCode.OK);
     assertThat(run("cluster")).as(err.toString()).isEqualTo(ExitCode.OK);
     assertThat(out.toString()).contains("0 without a leader, 0 under-replicated", "live");

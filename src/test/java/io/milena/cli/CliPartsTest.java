@@ -24,7 +24,7 @@ class CliPartsTest {
   }
 
   @Test
-  void failuresAreToldWithSubjectReasonAndExitCode() {
+  void failuresHaveSubjectReasonAndExitCode() {
     assertFailure(new TopicExistsException("x"), ExitCode.CONFLICT, "already exists");
     assertFailure(new GroupNotEmptyException("x"), ExitCode.CONFLICT, "members");
     assertFailure(new UnknownTopicOrPartitionException("x"), ExitCode.NOT_FOUND, "does not exist");

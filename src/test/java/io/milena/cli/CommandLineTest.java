@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
-/** The command from its arguments to its exit code, without a cluster. */
+/** Tests the CLI from arguments to exit code, without a cluster. */
 class CommandLineTest {
 
   private final StringWriter out = new StringWriter();
@@ -96,7 +96,7 @@ class CommandLineTest {
     "4, topics list --output json --bootstrap REFUSING",
     "4, produce t --output json --bootstrap REFUSING /dev/null",
   })
-  void whoAsksForJsonGetsErrorsAsJson(int exitCode, String arguments) throws IOException {
+  void printsErrorsAsJsonWithJsonOutput(int exitCode, String arguments) throws IOException {
     assertThat(run(arguments.replace("REFUSING", refusingAddress()).split(" ")))
         .isEqualTo(exitCode);
     JsonNode told = JsonMapper.builder().build().readTree(err.toString());
@@ -106,16 +106,16 @@ class CommandLineTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"topics list", "consume t", "produce t", "groups list", "perf produce t"})
-  void whereNobodyListensTheAnswerIsQuickAndSaysWhatToDo(String arguments) throws IOException {
+  void failsFastWithRemedyIfConnectionIsRefused(String arguments) throws IOException {
     assertThat(run((arguments + " --bootstrap " + refusingAddress()).split(" ")))
         .isEqualTo(ExitCode.UNREACHABLE);
     assertThat(err.toString())
         .contains("no broker is reachable at 127.0.0.1:", "connection refused", "bin/milena start");
   }
 
-  /** A node may be about to start there. */
+  /** A node may be about to start at that address. */
   @Test
-  void whoSaysHowLongToWaitHasItTriedForSoLong() throws IOException {
+  void retriesConnectionUntilExplicitTimeout() throws IOException {
     long begun = System.nanoTime();
     assertThat(run("produce", "t", "--timeout", "0.5", "--bootstrap", refusingAddress()))
         .isEqualTo(ExitCode.UNREACHABLE);
@@ -125,7 +125,7 @@ class CommandLineTest {
 
   @ParameterizedTest
   @CsvSource({"HTTP/1.1 400 Bad, it is an HTTP server", "220 mail, not a Kafka listener"})
-  void whoeverElseListensThereIsRecognised(String greeting, String told) throws Exception {
+  void detectsNonKafkaServer(String greeting, String told) throws Exception {
     try (ServerSocket other = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
       Thread server =
           Thread.ofVirtual()
@@ -134,7 +134,7 @@ class CommandLineTest {
                   client.getOutputStream().write((greeting + "\r\n\r\n").getBytes(US_ASCII));
                   client.getInputStream().readAllBytes();
                 } catch (IOException ended) {
-                  // The test has closed it.
+                  // The test closed the socket.
                 }
               });
       assertThat(run("consume", "t", "--bootstrap", "127.0.0.1:" + other.getLocalPort()))
@@ -161,7 +161,7 @@ class CommandLineTest {
 
   @Test
   @Timeout(10)
-  void aNodeThatHangsIsSaidToBeThereAndNotToAnswer(@TempDir Path directory) throws Exception {
+  void reportsHungNodeAsRunningButNotResponding(@TempDir Path directory) throws Exception {
     Path data = directory.toRealPath();
     Process node =
         new ProcessBuilder("bash", "-c", "read", "io.milena.node.Main", "--data", data.toString())
@@ -194,7 +194,7 @@ class CommandLineTest {
   }
 
   @Test
-  void aPidThatNowBelongsToAnotherProgramIsNoNode(@TempDir Path directory) throws IOException {
+  void ignoresPidReusedByAnotherProgram(@TempDir Path directory) throws IOException {
     Files.writeString(
         directory.resolve("milena.pid"), Long.toString(ProcessHandle.current().pid()));
     assertThat(run("stop", "--data", directory.toString())).isEqualTo(ExitCode.NOT_FOUND);

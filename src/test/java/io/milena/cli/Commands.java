@@ -10,7 +10,7 @@ public final class Commands {
 
   private Commands() {}
 
-  /** What a command has printed, to either stream; it must end with this code. */
+  /** Runs a command, asserts its exit code and returns its combined standard output and error. */
   public static String run(int exitCode, String... arguments) {
     StringWriter out = new StringWriter();
     int ended =

@@ -23,8 +23,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What the command says of a partition that nobody leads, its disk being dead. The clients would
- * wait for --timeout and not name it.
+ * Tests how the CLI reports a partition that has no leader because its disk failed. The Kafka
+ * clients alone would wait for --timeout without naming the partition.
  */
 @Timeout(240)
 class LeaderlessPartitionTest {
@@ -70,7 +70,8 @@ class LeaderlessPartitionTest {
   }
 
   /**
-   * The partition whose log is made there, which takes a moment longer than to create the topic.
+   * Returns the partition whose log is in the directory. The log appears shortly after the topic is
+   * created.
    */
   private static int inDirectory(Path directory) throws Exception {
     Await.until(() -> !partitionsIn(directory).isEmpty(), "a log in " + directory);
@@ -99,7 +100,7 @@ class LeaderlessPartitionTest {
   }
 
   @Test
-  void consumingItNamesItAndWhy() {
+  void consumeReportsPartitionAndReason() {
     assertThat(run("consume t")).as(err.toString()).isEqualTo(ExitCode.UNREACHABLE);
     assertThat(err.toString())
         .contains(
@@ -111,7 +112,7 @@ class LeaderlessPartitionTest {
   }
 
   @Test
-  void producingToItNamesIt() {
+  void produceReportsPartition() {
     assertThat(run("produce t --partition " + dead + " " + lines)).isEqualTo(ExitCode.UNREACHABLE);
     assertThat(err.toString())
         .contains("cannot produce to 't': partition " + dead + " of topic 't' has no leader")

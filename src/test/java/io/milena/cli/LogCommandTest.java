@@ -80,7 +80,7 @@ class LogCommandTest {
   }
 
   @Test
-  void soundLogsAreListedAndTheExitCodeSaysSo() {
+  void listsValidLogsAndExitsWithZero() {
     assertThat(run("log", "check", "--data", data.toString())).isEqualTo(ExitCode.OK);
     assertThat(out.toString()).contains("bad-0", "good-0", "sound").doesNotContain("damaged");
     assertThat(run("log", "check", "--data", data.toString(), "good-0")).isEqualTo(ExitCode.OK);
@@ -88,7 +88,7 @@ class LogCommandTest {
   }
 
   @Test
-  void aDamagedLogIsNamedAndCutOnlyWhenAskedWithTheOffsetsItLoses() throws Exception {
+  void reportsCorruptLogAndLostOffsetsAndTruncatesOnlyOnRequest() throws Exception {
     tear();
     String directory = data.resolve("partitions/bad-0").toString();
     assertThat(run("log", "check", "--data", data.toString())).isEqualTo(ExitCode.FAILURE);
@@ -107,7 +107,7 @@ class LogCommandTest {
   }
 
   @Test
-  void aCutSaysWhatItHasDone() throws Exception {
+  void repairReportsTruncation() throws Exception {
     tear();
     assertThat(run("log", "repair", "--data", data.toString(), "bad-0", "--cut"))
         .isEqualTo(ExitCode.OK);
@@ -128,10 +128,10 @@ class LogCommandTest {
   }
 
   @Test
-  void whatTheFileSystemRefusesIsToldInWords() throws Exception {
+  void reportsFileSystemErrorsWithoutExceptionNames() throws Exception {
     Path file = data.resolve("partitions/bad-0/00000000000000000000.log");
     Files.delete(file);
-    Files.createDirectory(file); // nobody can read it as a file, root neither
+    Files.createDirectory(file); // even root cannot read a directory as a file
     assertThat(run("log", "check", "--data", data.toString())).isEqualTo(ExitCode.FAILURE);
     assertThat(err.toString()).contains("bad-0").doesNotContain("Exception");
     Path inTheWay = Files.createFile(data.resolve("file"));
@@ -139,7 +139,7 @@ class LogCommandTest {
   }
 
   @Test
-  void whatIsNotThereIsNotFound() {
+  void unknownPartitionExitsWithNotFound() {
     assertThat(run("log", "check", "--data", data.toString(), "other-0"))
         .isEqualTo(ExitCode.NOT_FOUND);
     assertThat(err.toString()).contains("other-0");

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the commands show once two of three nodes are gone, and with them the metadata leader. */
+/** Tests the CLI output after two of three nodes stop and the metadata quorum loses its leader. */
 @Timeout(240)
 class MetadataMajorityTest {
 
@@ -32,7 +32,7 @@ class MetadataMajorityTest {
   }
 
   @Test
-  void theNodeThatIsLeftTellsWhatItKnowsAndWhoIsMissing() throws Exception {
+  void remainingNodeReportsLastKnownStateAndMissingNodes() throws Exception {
     for (int number = 1; number <= 3; number++) {
       Map<String, String> join =
           nodes.isEmpty() ? Map.of() : Map.of("milena.cluster.join", nodes.getFirst().bootstrap());
@@ -48,7 +48,7 @@ class MetadataMajorityTest {
     nodes.removeLast().close();
     nodes.removeLast().close();
 
-    while (run("cluster") != ExitCode.UNREACHABLE) { // its leader takes a moment to notice
+    while (run("cluster") != ExitCode.UNREACHABLE) { // the quorum leader notices after a delay
       Thread.sleep(50);
     }
     assertThat(out.toString())

@@ -13,7 +13,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** With a process that looks like a node, as anybody can start one. */
+/**
+ * Tests the lookup of a local node's client credentials, using a process that impersonates a node.
+ * Any user can start such a process.
+ */
 class OwnLoginTest {
 
   private static final List<InetSocketAddress> ADDRESS =
@@ -29,7 +32,7 @@ class OwnLoginTest {
         new ProcessBuilder(
                 "sh", "-c", "echo; read end", "io.milena.node.Main", "--data", data.toString())
             .start();
-    assertThat(process.getInputStream().read()).isEqualTo('\n'); // it has its command line by now
+    assertThat(process.getInputStream().read()).isEqualTo('\n'); // the process has started
     Files.writeString(
         data.resolve("milena.ready"), "pid=%d\nkafka=127.0.0.1:9\n".formatted(process.pid()));
     login = Files.createFile(data.resolve(ClientProperties.NAME));
@@ -41,7 +44,7 @@ class OwnLoginTest {
   }
 
   @Test
-  void theLoginOfANodeIsForWhoRunsIt() throws Exception {
+  void usesCredentialsOnlyOfNodeOwnedByCaller() throws Exception {
     UserPrincipal another =
         data.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName("54321");
 
@@ -50,7 +53,7 @@ class OwnLoginTest {
   }
 
   @Test
-  void aNodeWithoutOneIsNotAsked() throws Exception {
+  void ignoresNodeWithoutCredentialsFile() throws Exception {
     Files.delete(login);
 
     assertThat(DataDirectory.loginAt(ADDRESS, Owners.caller())).isEmpty();

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
-/** {@code certs}, {@code token} and what commands ask of nodes, where the node is secured. */
+/** Tests {@code certs}, {@code token} and the commands that query nodes, against a secured node. */
 @Timeout(120)
 class SecuredNodeCommandsTest {
 
@@ -66,7 +66,7 @@ class SecuredNodeCommandsTest {
   }
 
   @Test
-  void aTokenIsForTheAuthorityThatTheClusterShows() throws Exception {
+  void tokenContainsFingerprintOfClusterCa() throws Exception {
     JoinToken token = JoinToken.parse(run(ExitCode.OK, "token" + ofNode()));
 
     assertThat(token.fingerprint())
@@ -74,13 +74,13 @@ class SecuredNodeCommandsTest {
   }
 
   @Test
-  void commandsLogInForWhatOnlyMilenasNodesTell() {
+  void commandsAuthenticateForMilenaSpecificApis() {
     assertThat(run(ExitCode.OK, "cluster" + ofNode()))
         .containsPattern("1  127.0.0.1:[0-9]+ +- +live +leader +0 +[0-9.]+ ");
   }
 
   @Test
-  void recordsGoByTheirSchemaWithTheLoginAndTheRightsThatOneHas() throws Exception {
+  void schemaAccessUsesCallersCredentialsAndPermissions() throws Exception {
     Files.writeString(
         directory.resolve("item.proto"), "syntax = \"proto3\"; message Item { string name = 1; }");
     Path schema =
@@ -143,7 +143,7 @@ class SecuredNodeCommandsTest {
   }
 
   @Test
-  void certificatesAreShownRenewedAndReplacedByOnesOwn() throws Exception {
+  void listsRenewsAndReplacesCertificates() throws Exception {
     NodeCertificates copy = new NodeCertificates(directory.resolve("copy"));
     Path security = SecuredDefaults.directory(directory.resolve("copy"));
     Files.createDirectories(security);

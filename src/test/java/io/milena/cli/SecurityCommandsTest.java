@@ -53,7 +53,7 @@ class SecurityCommandsTest {
   }
 
   @Test
-  void noUserLooksLikeAnother() {
+  void rejectsUserNamesWithInvisibleCharacters() {
     for (String name : List.of("ad\u00admin", "admin\u00a0", "ad\u200bmin")) {
       assertThat(run(ExitCode.USAGE, "users create " + name + " --password-file " + password))
           .contains("invisible characters");
@@ -61,7 +61,7 @@ class SecurityCommandsTest {
   }
 
   @Test
-  void usersComeAndGo() {
+  void createsUpdatesAndDeletesUsers() {
     String create = "users create ana --password-file " + password;
     assertThat(run(ExitCode.OK, create)).contains("fewer than 8 characters");
     assertThat(run(ExitCode.CONFLICT, create)).contains("users password ana");
@@ -75,7 +75,7 @@ class SecurityCommandsTest {
   }
 
   @Test
-  void quotasComeAndGo() {
+  void setsListsAndRemovesQuotas() {
     run(ExitCode.OK, "quotas set --user ana --default-client-id producer_byte_rate=1048576");
     run(ExitCode.OK, "quotas set --default-ip connection_creation_rate=20");
     run(ExitCode.USAGE, "quotas set producer_byte_rate=1");
@@ -92,7 +92,7 @@ class SecurityCommandsTest {
   }
 
   @Test
-  void theCommandThatIsSaidToBeMissingAllowsIt() {
+  void commandSuggestedByExplainGrantsPermission() {
     for (String what :
         List.of(
             "--operation Write --topic orders",
@@ -124,7 +124,7 @@ class SecurityCommandsTest {
   }
 
   @Test
-  void aRuleThatWouldNeverApplyIsRefused() {
+  void rejectsAclThatCanNeverMatch() {
     String add = "acls add --user eve --operation Read --topic t --deny --host ";
     assertThat(run(ExitCode.USAGE, add + "localhost")).contains("localhost is not an IP address");
     run(ExitCode.USAGE, add + "10.0.0.0/33");
@@ -140,7 +140,7 @@ class SecurityCommandsTest {
     run(ExitCode.OK, "acls remove --user eve --operation Read --topic t --deny --host ::1");
   }
 
-  /** Read as a shell would. */
+  /** Returns the arguments of the command that the output suggests, unquoted as a shell would. */
   private static String[] remedy(String answer) {
     String command = answer.substring(answer.indexOf("bin/milena ") + 11).strip();
     return Stream.of(command.split(" ", -1))

@@ -19,9 +19,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * {@code bin/milena start} with a small script in place of Java, which is as much of a node as the
- * command sees: it leaves its arguments in its directory, says that it is ready, and runs until it
- * is stopped.
+ * Tests {@code bin/milena start} with a stub script in place of Java. The stub writes its arguments
+ * to its data directory, reports that it is ready and runs until it is stopped.
  */
 @Timeout(180)
 class StartScriptTest {
@@ -82,7 +81,7 @@ class StartScriptTest {
     }
   }
 
-  /** The processes whose ids are in the data directory. */
+  /** Returns the live processes whose PID files are in the data directory. */
   private List<ProcessHandle> running() throws IOException {
     List<ProcessHandle> nodes = new ArrayList<>();
     if (Files.exists(data)) {
@@ -97,7 +96,7 @@ class StartScriptTest {
     return nodes;
   }
 
-  /** Runs a line of bash in which {@code start} begins nodes in the background. */
+  /** Runs a bash command line in which {@code start} starts nodes in the background. */
   private String run(int exitCode, String line) throws Exception {
     Path output = directory.resolve("output");
     ProcessBuilder builder =
@@ -136,7 +135,7 @@ class StartScriptTest {
   }
 
   @Test
-  void onlyTheVeryFirstStartOfAClusterFoundsOne() throws Exception {
+  void onlyFirstStartBootstrapsCluster() throws Exception {
     run(0, "start --nodes 3 --kafka 127.0.0.1:7001");
     assertThat(Files.getPosixFilePermissions(data))
         .isEqualTo(PosixFilePermissions.fromString("rwx------"));
@@ -152,7 +151,7 @@ class StartScriptTest {
   }
 
   @Test
-  void aClusterThatGrowsFromOneNodeIsJoinedByThatOneToo() throws Exception {
+  void growingSingleNodeClusterAddsJoinListToFirstNode() throws Exception {
     run(0, "start --nodes 1 --kafka 127.0.0.1:7001");
     assertThat(settings(1)).doesNotContain("join");
     run(0, "start --nodes 2");
@@ -161,13 +160,13 @@ class StartScriptTest {
   }
 
   @Test
-  void aClusterThatCannotBeFoundedIsNotLeftHalfStarted() throws Exception {
+  void failedBootstrapStopsAllNodes() throws Exception {
     run(3, "mkdir -p data/node-2; touch data/node-2/refused; start --nodes 3");
     assertThat(running()).isEmpty();
   }
 
   @Test
-  void aNodeThatIsRefusedEndsNoOtherOfItsCluster() throws Exception {
+  void rejectedNodeDoesNotStopOtherNodes() throws Exception {
     run(0, "start --nodes 3");
     stopNodes();
     assertThat(
@@ -181,46 +180,49 @@ class StartScriptTest {
   }
 
   @Test
-  void aReaderThatHasGoneEndsNoNode() throws Exception {
+  void closedOutputPipeDoesNotStopNodes() throws Exception {
     run(0, "start --nodes 2 | true");
     assertThat(running()).hasSize(2);
   }
 
   @Test
-  void aNodeThatIsNotReadySaysWhatItWaitsFor() throws Exception {
+  void readyTimeoutReportsWhatNodeIsWaitingFor() throws Exception {
     assertThat(run(4, "start --join nowhere:1 --ready-timeout 1"))
         .contains("not ready after 1 s and is still starting", ": waiting for nowhere:1");
   }
 
   @Test
-  void aNodeThatWaitsForOthersIsLeftToItSoThatAScriptCanStartThoseNext() throws Exception {
+  void returnsWhileNodeWaitsForOtherNodes() throws Exception {
     assertThat(run(0, "start --join nowhere:1"))
         .contains("waiting for nowhere:1", "will be ready when the other nodes have started");
     assertThat(running()).hasSize(1);
   }
 
-  /** Longer than a start waits for other nodes. */
+  /** The node takes longer to start than the script would wait for other nodes. */
   @Test
-  void aNodeThatOnlyNeedsItsTimeIsWaitedFor() throws Exception {
+  void waitsForSlowNode() throws Exception {
     assertThat(run(0, "start -o slow=1; test -s data/milena.ready"))
         .contains("waiting for its disk")
         .doesNotContain("other nodes");
   }
 
   @Test
-  void aSmallHeapIsUsedFromTheStartAndOneThatIsNoSizeIsNamed() throws Exception {
+  void smallHeapSetsInitialSizeAndInvalidSizeIsRejected() throws Exception {
     assertThat(run(2, "MILENA_HEAP=lots start")).contains("MILENA_HEAP=lots: expected a size");
     run(0, "MILENA_HEAP=48m start");
     assertThat(Files.readString(data.resolve("arguments"))).contains("-Xmx48m -Xms48m");
   }
 
   @Test
-  void aLimitOfOpenFilesThatIsTooLowIsNamed() throws Exception {
+  void reportsLowFileDescriptorLimit() throws Exception {
     assertThat(run(1, "ulimit -n 64; start")).contains("64 files", "ulimit -n", "at least");
     assertThat(data).doesNotExist();
   }
 
-  /** By the locale the JVM reads arguments: a key "café" came out damaged, under cron for one. */
+  /**
+   * The JVM decodes arguments by the locale. Without one, for example under cron, the key "café"
+   * was corrupted.
+   */
   @Test
   void argumentsAreUtf8WhereThereIsNoLocale() throws Exception {
     Files.writeString(directory.resolve("jdk/bin/java"), "#!/usr/bin/env bash\necho $LC_ALL\n");

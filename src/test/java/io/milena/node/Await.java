@@ -4,7 +4,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/** Waiting for a condition, with a deadline. */
+/** Waits for a condition with a deadline. */
 public final class Await {
 
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(60);
@@ -15,13 +15,13 @@ public final class Await {
   /**
    * Waits until a condition holds.
    *
-   * @param what is waited for, for the failure's message
+   * @param what a description of the condition, for the failure message
    */
   public static void until(Callable<Boolean> condition, String what) throws Exception {
     until(condition, what, TIMEOUT_NANOS);
   }
 
-  /** Waits longer, or shorter, than is usual. */
+  /** Waits until a condition holds, with a custom timeout. */
   public static void until(Callable<Boolean> condition, String what, long timeoutNanos)
       throws Exception {
     long deadline = System.nanoTime() + timeoutNanos;

@@ -31,13 +31,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A cluster whose nodes are elsewhere at their next start: what is configured wins. */
+/**
+ * Tests a cluster whose nodes restart at different addresses. The configured addresses take
+ * precedence.
+ */
 @Timeout(180)
 class ChangedAddressesTest {
 
   private static final TopicPartition PARTITION = new TopicPartition("kept", 0);
 
-  /** Starting blocks: the common pool may have fewer threads than there are nodes. */
+  /** Starting a node blocks, and the common pool may have fewer threads than there are nodes. */
   private static final Executor THREADS = task -> Thread.ofPlatform().daemon().start(task);
 
   @TempDir Path directory;
@@ -65,10 +68,10 @@ class ChangedAddressesTest {
         "milena.cluster.join",
         String.join(",", join),
         "milena.cluster.silence.timeout",
-        "10 s"); // on a busy machine, too
+        "10 s"); // long enough for a busy machine
   }
 
-  /** All at once, as each waits for a majority. */
+  /** Starts the nodes concurrently, because each one waits for a majority. */
   private List<TestNode> start(String name, List<Map<String, String>> settings) {
     List<CompletableFuture<TestNode>> starting = new ArrayList<>();
     for (int i = 0; i < settings.size(); i++) {
@@ -93,7 +96,7 @@ class ChangedAddressesTest {
             .toList());
   }
 
-  /** A cluster with one record, stopped. */
+  /** Creates a cluster, writes one record and stops the cluster. */
   private void begin(List<String> addresses) throws Exception {
     TestNode first = start("node-", addresses, Map.of()).getFirst();
     int voters = addresses.size() % 2 == 0 ? addresses.size() - 1 : addresses.size();
@@ -153,7 +156,7 @@ class ChangedAddressesTest {
   }
 
   @Test
-  void aClusterOfWhichEveryAddressHasChangedComesBackWithItsRecords() throws Exception {
+  void clusterKeepsRecordsWhenAllAddressesChange() throws Exception {
     begin(freeAddresses(3));
     List<String> elsewhere = freeAddresses(3);
     TestNode node = start("node-", elsewhere, Map.of()).getLast();
@@ -162,9 +165,12 @@ class ChangedAddressesTest {
     assertThat(read(node)).containsExactly("before", "after");
   }
 
-  /** The third knows nothing of it, and hears of the others from them. */
+  /**
+   * The third node is configured with the old addresses and learns the new ones from the nodes that
+   * moved.
+   */
   @Test
-  void aMajorityElsewhereIsFoundByTheNodeThatStayed() throws Exception {
+  void unmovedNodeFindsMajorityAtNewAddresses() throws Exception {
     List<String> before = freeAddresses(3);
     begin(before);
     String stayed = before.getLast();
@@ -182,7 +188,7 @@ class ChangedAddressesTest {
   }
 
   @Test
-  void aCopyBesideTheOriginalIsRefusedUntilItIsToBeAClusterOfItsOwn() throws Exception {
+  void rejectsCopyOfRunningClusterUnlessGivenNewClusterId() throws Exception {
     List<String> addresses = freeAddresses(2);
     begin(addresses);
     copy(directory.resolve("node-0"), directory.resolve("copy-0"));

@@ -26,7 +26,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Compaction as a client sees it: the log shrinks, the newest value of every key stays. */
+/**
+ * Tests compaction from a client's view: the log shrinks and the latest value of every key is
+ * retained.
+ */
 @Timeout(240)
 class CompactionTest {
 
@@ -95,10 +98,9 @@ class CompactionTest {
       Await.until(() -> logBytes("table-0") < 2L * SEGMENT_BYTES, "the log shrinks");
       assertThat(table(node, "table")).isEqualTo(expected);
       Path log = data.resolve("partitions/table-0");
-      // It is written after the log has shrunk.
+      // The state file is written after the log has shrunk.
       Await.until(
-          () -> CompactionStateFile.read(log).cleanOffset() > 0,
-          "how far the log is clean is noted");
+          () -> CompactionStateFile.read(log).cleanOffset() > 0, "the clean offset is stored");
     }
     try (TestNode node = TestNode.start(data, EAGER)) {
       assertThat(table(node, "table")).isEqualTo(expected);

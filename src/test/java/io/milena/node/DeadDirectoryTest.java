@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** One of two nodes loses one of its two log directories. */
+/** Tests a two-node cluster in which one of a node's two log directories fails. */
 @Timeout(240)
 class DeadDirectoryTest {
 
@@ -103,7 +103,7 @@ class DeadDirectoryTest {
   }
 
   @Test
-  void leadersMoveElsewhereAndTheOtherDirectoryGoesOn() throws Exception {
+  void leadershipFailsOverAndHealthyDirectoryKeepsServing() throws Exception {
     start(1);
     start(2);
     try (Admin admin = nodes.get(1).admin();
@@ -122,7 +122,7 @@ class DeadDirectoryTest {
       List<Integer> lost = inDirectory(admin, 2, two);
       assertThat(lost).hasSize(PARTITIONS / 2);
 
-      // A follower's replica moves as the leader's does.
+      // A follower replica can move between directories just like a leader replica.
       Path home =
           directory(1, inDirectory(admin, 1, directory(1, "one")).contains(0) ? "one" : "two");
       Path target = directory(1, home.endsWith("one") ? "two" : "one");
@@ -153,7 +153,7 @@ class DeadDirectoryTest {
             .containsExactlyInAnyOrderElementsOf(isLost ? List.of(1) : List.of(1, 2));
       }
 
-      // Dead at the start too: the node comes back with the rest.
+      // If the directory is still offline at startup, the node starts with the remaining one.
       nodes.get(2).close();
       Files.writeString(two, "a disk that is not there");
       start(2);

@@ -49,8 +49,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * A node whose disk is full, on a small file system of its own. Skipped where mounting one is not
- * allowed.
+ * Tests a node whose disk is full, using a small dedicated file system. The tests are skipped if
+ * mounting is not permitted.
  */
 @Timeout(240)
 class DiskFullTest {
@@ -109,7 +109,8 @@ class DiskFullTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"replicated", "fsync"})
-  void producersWaitReadersGoOnAndTheNodeRecoversByItself(String durability) throws Exception {
+  void producersBlockConsumersContinueAndNodeRecoversAutomatically(String durability)
+      throws Exception {
     Path data = disk.root().resolve("data");
     List<Future<RecordMetadata>> sent = new ArrayList<>();
     try (TestNode node = startNode(data);
@@ -154,7 +155,7 @@ class DiskFullTest {
             .contains("{\"kind\":\"disk full\",\"topic\":\"" + PARTITION.topic() + "\"");
       }
       assertReads(node, sent.subList(0, acknowledged));
-      // What the journal has reserved is used up by and by; then it finds no space either.
+      // The journal gradually uses up its reserved space, and then its writes fail too.
       createTopic(admin, "early-0", 10_000);
       assertThatThrownBy(
               () -> {
@@ -168,7 +169,7 @@ class DiskFullTest {
       for (Future<RecordMetadata> future : sent) {
         future.get(30, TimeUnit.SECONDS);
       }
-      Await.until(() -> topicCanBeCreated(admin), "the metadata group goes on");
+      Await.until(() -> topicCanBeCreated(admin), "the metadata quorum resumes");
       producer.send(new ProducerRecord<>("early-0", "v")).get(30, TimeUnit.SECONDS);
       assertReads(node, sent);
     }
@@ -179,7 +180,7 @@ class DiskFullTest {
     }
   }
 
-  /** A change of metadata of about 8 KB. */
+  /** Makes a metadata change of about 8 KB. */
   private static void changeALot(Admin admin, String topic, int number) throws Exception {
     ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
     String value = IntStream.range(0, 2_000).mapToObj(i -> i % 9 + ":1").collect(joining(","));
@@ -193,7 +194,10 @@ class DiskFullTest {
         .get();
   }
 
-  /** As an operator does who has nothing else to give up: the deletion itself must find space. */
+  /**
+   * An operator may have no other way to free space, so the deletion itself must succeed on a full
+   * disk.
+   */
   @Test
   void deletingATopicFreesTheDisk() throws Exception {
     Path data = disk.root().resolve("data");

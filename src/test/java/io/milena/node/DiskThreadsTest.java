@@ -14,7 +14,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(60)
 class DiskThreadsTest {
 
-  /** As the JVM does where a process may have no more threads. */
+  /**
+   * Returns a factory whose threads fail to start beyond the limit, as when a process reaches its
+   * thread limit.
+   */
   private static ThreadFactory atMost(int threads) {
     AtomicInteger started = new AtomicInteger();
     return task ->
@@ -31,7 +34,7 @@ class DiskThreadsTest {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 3})
-  void everyTaskIsDoneHoweverFewThreadsThereAre(int threads) throws Exception {
+  void runsAllTasksWhenThreadCreationFails(int threads) throws Exception {
     CountDownLatch left = new CountDownLatch(100);
     try (DiskThreads pool = new DiskThreads(16, atMost(threads))) {
       for (int i = 0; i < 100; i++) {

@@ -56,9 +56,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Every API in every version a node advertises, over a socket and through the real handlers and
- * log: the answer can be written, is read to its last byte, and the APIs that carry data mean the
- * same in each version.
+ * Tests every advertised version of every API over a socket, with the real handlers and log. Each
+ * response must serialize and parse completely, and the data APIs must behave the same in all
+ * versions.
  */
 @Timeout(60)
 class EveryVersionTest {
@@ -66,10 +66,10 @@ class EveryVersionTest {
   private static final String TOPIC = "versions";
   private static final long TIMESTAMP_MS = 1_700_000_000_000L;
 
-  /** Lowest and highest version, as agreed for what a node serves: both inclusive. */
+  /** The expected minimum and maximum version of each API, both inclusive. */
   static final Map<ApiKeys, String> AGREED =
       Map.ofEntries(
-          Map.entry(ApiKeys.PRODUCE, "0-13"), // 3 is the first served (KAFKA-18659)
+          Map.entry(ApiKeys.PRODUCE, "0-13"), // 3 is the oldest supported version (KAFKA-18659)
           Map.entry(ApiKeys.FETCH, "4-18"),
           Map.entry(ApiKeys.LIST_OFFSETS, "1-11"),
           Map.entry(ApiKeys.METADATA, "0-13"),
@@ -129,7 +129,7 @@ class EveryVersionTest {
           Map.entry(ApiKeys.DESCRIBE_USER_SCRAM_CREDENTIALS, "0-0"),
           Map.entry(ApiKeys.INIT_PRODUCER_ID, "0-5"));
 
-  /** Tested with what they carry, each in a test of its own. */
+  /** The data APIs, which have dedicated tests with real payloads. */
   private static final Set<ApiKeys> DATA =
       EnumSet.of(
           ApiKeys.PRODUCE,
@@ -188,12 +188,12 @@ class EveryVersionTest {
   }
 
   @Test
-  void advertisedTableIsTheAgreedOne() throws Exception {
+  void advertisesExpectedVersionRanges() throws Exception {
     assertThat(advertised()).containsExactlyInAnyOrderEntriesOf(AGREED);
   }
 
   @Test
-  void advertisedVersionsAreThoseThatTheStockClientKnows() throws Exception {
+  void advertisedVersionsMatchJavaClient() throws Exception {
     Map<ApiKeys, String> differing = new TreeMap<>();
     for (ApiKeys api : advertised().keySet()) {
       int min = api == ApiKeys.PRODUCE ? 0 : api.oldestVersion();
@@ -202,7 +202,7 @@ class EveryVersionTest {
         differing.put(api, known);
       }
     }
-    // Version 6 is for two-phase commit (KIP-939), which no node serves.
+    // Version 6 is for two-phase commit (KIP-939), which is not supported.
     assertThat(differing)
         .isEqualTo(
             ApiKeys.INIT_PRODUCER_ID.latestVersion(false) > 5
@@ -211,7 +211,7 @@ class EveryVersionTest {
   }
 
   @Test
-  void everyOtherApiAnswersAnEmptyRequestInEveryVersion() throws Exception {
+  void nonDataApisRespondToEmptyRequestInEveryVersion() throws Exception {
     for (Map.Entry<ApiKeys, String> range : AGREED.entrySet()) {
       ApiKeys api = range.getKey();
       if (DATA.contains(api)) {
@@ -260,7 +260,7 @@ class EveryVersionTest {
   }
 
   @Test
-  void produceAndFetchMeanTheSameInEveryVersion() throws Exception {
+  void produceAndFetchBehaveTheSameInEveryVersion() throws Exception {
     Uuid id = createTopic(TOPIC);
     for (int version = 3; version <= 13; version++) {
       PartitionProduceResponse answer = produce(version, TOPIC, id, 3);
@@ -328,7 +328,7 @@ class EveryVersionTest {
   }
 
   @Test
-  void listOffsetsMeansTheSameInEveryVersion() throws Exception {
+  void listOffsetsBehavesTheSameInEveryVersion() throws Exception {
     produce(13, "offsets", createTopic("offsets"), 5);
     for (int version = 1; version <= 11; version++) {
       assertThat(listOffset(version, "offsets", -1).offset()).as("latest %d", version).isEqualTo(5);
@@ -350,7 +350,7 @@ class EveryVersionTest {
   }
 
   @Test
-  void deleteRecordsMeansTheSameInEveryVersion() throws Exception {
+  void deleteRecordsBehavesTheSameInEveryVersion() throws Exception {
     produce(13, "deleted", createTopic("deleted"), 5);
     for (int version = 0; version <= 2; version++) {
       assertThat(deleteRecords(version, version + 1).lowWatermark()).isEqualTo(version + 1);
@@ -387,7 +387,7 @@ class EveryVersionTest {
   }
 
   @Test
-  void offsetForLeaderEpochMeansTheSameInEveryVersion() throws Exception {
+  void offsetForLeaderEpochBehavesTheSameInEveryVersion() throws Exception {
     produce(13, "epochs", createTopic("epochs"), 5);
     int epoch = listOffset(11, "epochs", -1).leaderEpoch();
     for (int version = 2; version <= 4; version++) {

@@ -28,9 +28,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What a Fetch is answered with, byte limits and sessions (KIP-227) above all. Each partition of
- * the topic has {@link #BATCHES} batches of one record. A request that waits where it should not
- * waits for longer than its client.
+ * Tests Fetch responses, mainly byte limits and fetch sessions (KIP-227). Each partition of the
+ * topic has {@link #BATCHES} batches of one record. The maximum wait exceeds the client's timeout,
+ * so a request that is wrongly delayed fails the test.
  */
 @Timeout(120)
 class FetchTest {
@@ -112,14 +112,17 @@ class FetchTest {
     return count;
   }
 
-  /** A consumer that closes ends its sessions by a request without partitions, and waits for it. */
+  /**
+   * A closing consumer ends its sessions with a request that has no partitions, and waits for the
+   * response.
+   */
   @Test
-  void aRequestForNothingIsAnsweredAtOnce() throws Exception {
+  void emptyFetchCompletesImmediately() throws Exception {
     assertThat(partitions(ask(VERSION, request))).isEmpty();
   }
 
   @Test
-  void theFirstBatchComesWholeHoweverLargeAndNoOtherDoes() throws Exception {
+  void onlyFirstBatchMayExceedMaxBytes() throws Exception {
     request.setMaxBytes(1).setTopics(topic(partition(0, 0), partition(1, 0)));
     List<PartitionData> answer = partitions(ask(VERSION, request));
     assertThat(answer).hasSize(2);
@@ -128,7 +131,7 @@ class FetchTest {
   }
 
   @Test
-  void noMoreIsWaitedForThanMayBeSent() throws Exception {
+  void minBytesIsCappedByMaxBytes() throws Exception {
     request
         .setMinBytes(100 * BATCHES * BATCH_BYTES_MIN)
         .setMaxBytes(BATCHES * BATCH_BYTES_MIN)
@@ -137,16 +140,16 @@ class FetchTest {
   }
 
   @Test
-  void bytesOfAllPartitionsCountForTheLeastThatIsWaitedFor() throws Exception {
+  void allPartitionsCountTowardsMinBytes() throws Exception {
     request
         .setMinBytes((BATCHES + 1) * BATCH_BYTES_MIN)
         .setTopics(topic(partition(0, 0), partition(1, 0)));
     assertThat(partitions(ask(VERSION, request))).hasSize(2).allMatch(it -> batches(it) == BATCHES);
   }
 
-  /** KIP-595: where the reader's log and this one parted comes before where this one ends. */
+  /** The diverging epoch (KIP-595) takes precedence over OFFSET_OUT_OF_RANGE. */
   @Test
-  void aReaderPastTheEndOfItsEpochLearnsWhereThatIs() throws Exception {
+  void returnsDivergingEpochForOffsetPastEndOfEpoch() throws Exception {
     FetchPartition ahead = partition(0, BATCHES + 10);
     request.setTopics(topic(ahead));
     PartitionData refused = partitions(ask(VERSION, request)).getFirst();
@@ -166,15 +169,15 @@ class FetchTest {
   }
 
   @Test
-  void aSessionTellsOnlyWhatIsNew() throws Exception {
+  void incrementalFetchReturnsOnlyChangedPartitions() throws Exception {
     request.setTopics(topic(partition(0, 0), partition(1, BATCHES), partition(2, BATCHES)));
     FetchResponseData first = ask(VERSION, request.setSessionEpoch(INITIAL_EPOCH));
-    assertThat(partitions(first)).as("at first everything").hasSize(3);
+    assertThat(partitions(first)).as("the first response has all partitions").hasSize(3);
     assertThat(first.sessionId()).isPositive();
 
     request.setSessionId(first.sessionId()).setSessionEpoch(1).setTopics(List.of());
     assertThat(partitions(ask(VERSION, request)))
-        .as("what the client has not asked to go on from comes again")
+        .as("a partition whose fetch offset did not advance is returned again")
         .extracting(PartitionData::partitionIndex)
         .containsExactly(0);
 
@@ -191,7 +194,7 @@ class FetchTest {
         .isEqualTo(Errors.FETCH_SESSION_TOPIC_ID_ERROR);
   }
 
-  /** As in Kafka: whoever has a session that fetches nothing would wait for nothing. */
+  /** This matches Kafka. A client with an empty session would otherwise wait in vain. */
   @Test
   void aSessionEndsWithItsLastPartition() throws Exception {
     request.setTopics(

@@ -47,7 +47,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What clients get from replicas that do not lead: three nodes, each in a rack of its own. */
+/** Tests how followers respond to clients, with three nodes in separate racks. */
 @Timeout(120)
 class FollowersTest {
 
@@ -102,7 +102,7 @@ class FollowersTest {
         .get(topic);
   }
 
-  /** KIP-392. */
+  /** Tests fetching from the closest replica (KIP-392). */
   @Test
   void aConsumerReadsEverythingFromTheFollowerInItsRack() throws Exception {
     List<String> sent = IntStream.range(0, 1_000).mapToObj(i -> i + "x".repeat(1_000)).toList();
@@ -141,9 +141,9 @@ class FollowersTest {
     return bytes;
   }
 
-  /** KIP-951: it need not ask for metadata first. */
+  /** With KIP-951, the client does not need to refresh its metadata first. */
   @Test
-  void aClientOfTheLastLeaderIsToldTheNextOne() throws Exception {
+  void formerLeaderReturnsNewLeaderHint() throws Exception {
     TopicPartition partition = new TopicPartition("moved", 0);
     Uuid topicId;
     try (Admin admin = NODES.get(1).admin()) {
@@ -163,7 +163,7 @@ class FollowersTest {
     URI address = URI.create("kafka://" + NODES.get(2).bootstrap());
     Node leader = new Node(2, address.getHost(), address.getPort(), "rack-2");
 
-    // Another node may have been asked who leads: node 1 learns it at about the same time.
+    // Another node may have reported the new leader, and node 1 may learn of it slightly later.
     Await.until(
         () -> {
           var answer = fetchFromNode1(topicId).responses().getFirst().partitions().getFirst();
@@ -189,7 +189,7 @@ class FollowersTest {
         .containsExactly(leader);
   }
 
-  /** As a consumer that knows of the partition's first leader only. */
+  /** Fetches from node 1 with the partition's initial leader epoch. */
   private static FetchResponseData fetchFromNode1(Uuid topicId) throws IOException {
     FetchPartition partition =
         new FetchPartition()

@@ -16,9 +16,10 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /**
- * Plays nodes that look for a cluster, in one thread and from a seed: they crash and start again at
- * any moment, answers are lost or arrive late. Never may two clusters be founded, nor one beside a
- * node that has data; and once the faults end, all are in one.
+ * A seeded, single-threaded simulation of nodes that discover or bootstrap a cluster. Nodes crash
+ * and restart at any time, and responses are lost or delayed. The nodes must never bootstrap two
+ * clusters, or a new one if a node already has data. After the faults end, all nodes must be in one
+ * cluster.
  */
 class FoundingSimulationTest {
 
@@ -38,7 +39,7 @@ class FoundingSimulationTest {
   private static final class Place {
     final List<Integer> names;
 
-    /** What its data directory belongs to; 0 while it is new. */
+    /** The cluster that the data directory belongs to, or 0 if the directory is new. */
     int cluster;
 
     @Nullable Process process;
@@ -53,7 +54,7 @@ class FoundingSimulationTest {
     Newcomer self;
     final List<Optional<Newcomer>> answers = new ArrayList<>();
 
-    /** An answer under way, which comes though the one that gave it may have ended. */
+    /** A response in flight, which is delivered even if its sender has crashed. */
     @Nullable Optional<Newcomer> underWay;
 
     int toJoin;
@@ -85,13 +86,13 @@ class FoundingSimulationTest {
         Collections.shuffle(names, random);
         places.add(new Place(names));
       }
-      if (random.nextInt(4) == 0) { // one that the others do not know of
+      if (random.nextInt(4) == 0) { // a node that the others do not know about
         places.add(new Place(IntStream.range(0, count).boxed().toList()));
       }
-      if (random.nextInt(4) == 0) { // all but this one have lost their disks
+      if (random.nextInt(4) == 0) { // all nodes except one have lost their disks
         int survivor = random.nextInt(count);
         places.get(survivor).cluster = ++clusters;
-        if (count > 2) { // and one of them was not told of it
+        if (count > 2) { // and one of them does not have the survivor in its join list
           places.get((survivor + 1) % count).names.remove((Integer) survivor);
         }
       }
@@ -136,7 +137,8 @@ class FoundingSimulationTest {
         ask(places.get(place.names.get(process.answers.size())), process);
       } else {
         Newcomer now = process.self.after(process.answers);
-        if (!now.equals(process.self)) { // others may hear it before this one goes on
+        if (!now.equals(
+            process.self)) { // other nodes may see the new state before this one continues
           process.self = now;
           return;
         }
@@ -167,7 +169,7 @@ class FoundingSimulationTest {
   }
 
   @Test
-  void neverAreTwoClustersFoundedAndInTheEndAllAreInOne() {
+  void bootstrapsExactlyOneClusterThatAllNodesJoin() {
     int foundedInFaults = 0;
     for (long seed : SEEDS) {
       Simulation simulation = new Simulation(seed);

@@ -13,18 +13,18 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.utils.Utils;
 
-/** Makes a transaction in partition 0 of topic {@code t} that no coordinator knows of. */
+/** Creates a hanging transaction, unknown to any coordinator, in partition 0 of topic {@code t}. */
 public final class HangingTransaction {
 
-  /** Of the node. */
+  /** The settings that the node needs. */
   public static final Map<String, String> SETTINGS =
       Map.of("transaction.state.log.num.partitions", "2", "num.partitions", "1");
 
   private HangingTransaction() {}
 
   /**
-   * Transactional id {@code pay} begins one, with a record of 1970; its producer is gone then, as
-   * if killed.
+   * Begins a transaction with transactional ID {@code pay} and writes a record with a 1970
+   * timestamp. The producer then closes abruptly, as if it were killed.
    */
   public static void begin(TestNode node) throws Exception {
     KafkaProducer<String, String> producer =
@@ -35,7 +35,10 @@ public final class HangingTransaction {
     producer.close(Duration.ZERO);
   }
 
-  /** While the node is stopped: from its next start on the transaction hangs. */
+  /**
+   * Deletes the transaction log, so that the transaction hangs after the next start. The node must
+   * be stopped.
+   */
   public static void forget(Path data) throws IOException {
     List<Path> logs;
     try (Stream<Path> files = Files.list(data.resolve("partitions"))) {

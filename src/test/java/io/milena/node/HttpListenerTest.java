@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The HTTP port of a node that is told no address for it. */
+/** Tests the HTTP listener of a node that has no explicit HTTP address. */
 @Timeout(120)
 class HttpListenerTest {
 
@@ -50,7 +50,7 @@ class HttpListenerTest {
   }
 
   @Test
-  void itTakesAnotherPortServesFromTheFirstClientOnAndOnlyByItsOwnNames() throws Exception {
+  void picksFreePortStartsLazilyAndRejectsUnknownHosts() throws Exception {
     int port;
     try (ServerSocket taken = new ServerSocket(0);
         TestNode unused = start(taken.getLocalPort())) {

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What the stock Java client does with a node, end to end. */
+/** End-to-end tests of the standard Java client against a node. */
 @Timeout(120)
 class JavaClientTest {
 
@@ -164,9 +164,12 @@ class JavaClientTest {
     }
   }
 
-  /** It must not look like one whose records were lost: consumers would reset their offsets. */
+  /**
+   * An epoch without records must not look like log truncation, or consumers would reset their
+   * offsets.
+   */
   @Test
-  void aPositionOfALeadershipWithoutRecordsHoldsInTheNext() throws Exception {
+  void positionFromEmptyLeaderEpochRemainsValidInNextEpoch() throws Exception {
     createTopic("idle", 1, Map.of());
     TopicPartition idle = new TopicPartition("idle", 0);
     try (Admin admin = node.admin()) {
@@ -181,7 +184,7 @@ class JavaClientTest {
         node.consumer(Map.of("group.id", "g", "auto.offset.reset", "none"))) {
       consumer.assign(List.of(idle));
       while (fetches(consumer) == 0) {
-        consumer.poll(POLL); // Throws where the position is not believed.
+        consumer.poll(POLL); // This throws if position validation fails.
       }
     }
   }
@@ -224,7 +227,7 @@ class JavaClientTest {
   }
 
   @Test
-  void topicsAreCreatedByUseAndDeletedForGood() throws Exception {
+  void topicsAreAutoCreatedAndPermanentlyDeleted() throws Exception {
     try (KafkaProducer<String, String> producer = node.producer(Map.of());
         Admin admin = node.admin()) {
       producer.send(new ProducerRecord<>("by-use", "v")).get();
@@ -284,7 +287,7 @@ class JavaClientTest {
   }
 
   @Test
-  void aBatchLargerThanTheTopicAllowsIsRefusedAndNamed() throws Exception {
+  void rejectsBatchLargerThanMaxMessageBytes() throws Exception {
     createTopic("small", 1, Map.of("max.message.bytes", "1000"));
     try (KafkaProducer<String, String> producer = node.producer(Map.of())) {
       String value = new String(new byte[5_000], StandardCharsets.US_ASCII);

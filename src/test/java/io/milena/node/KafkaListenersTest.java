@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** Where a node says that it is reached, by other nodes first. */
+/** Tests the endpoints that a node advertises. The inter-node endpoint comes first. */
 class KafkaListenersTest {
 
   private static List<String> endpoints(Map<String, String> settings) {
@@ -34,7 +34,7 @@ class KafkaListenersTest {
   }
 
   @Test
-  void theListenerBetweenNodesComesFirst() {
+  void interBrokerListenerComesFirst() {
     assertThat(
             endpoints(
                 Map.of(
@@ -44,7 +44,7 @@ class KafkaListenersTest {
   }
 
   @Test
-  void whatOnlyClientsCanResolveIsForClients() {
+  void externalAdvertisedAddressIsUsedOnlyForClients() {
     Map<String, String> settings =
         Map.of(
             "listeners", "PLAINTEXT://127.0.0.1:9092",
@@ -59,7 +59,7 @@ class KafkaListenersTest {
   }
 
   @Test
-  void nodesReachAListenerOnEveryInterfaceAtTheHostThatIsNamedForThem() {
+  void wildcardListenerUsesClusterHostForInterNodeEndpoint() {
     Map<String, String> settings =
         Map.of(
             "listeners", "PLAINTEXT://0.0.0.0:9092",

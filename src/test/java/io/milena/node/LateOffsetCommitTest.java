@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Clients of before KIP-890: the epoch of their next transaction is that of the last. */
+/** Tests clients that predate KIP-890, which keep the same producer epoch across transactions. */
 @Timeout(60)
 class LateOffsetCommitTest {
 
@@ -37,7 +37,7 @@ class LateOffsetCommitTest {
   @TempDir Path data;
   private WireClient client;
 
-  /** Coordinators are there once they have been asked for. */
+  /** Sends FindCoordinator, which creates the coordinator on first use. */
   private void findCoordinator(byte type, String key) throws IOException {
     FindCoordinatorResponseData answer =
         client.ask(
@@ -69,7 +69,7 @@ class LateOffsetCommitTest {
   }
 
   @Test
-  void offsetsThatComeAfterTheirTransactionHasEndedAreRefused() throws Exception {
+  void rejectsOffsetCommitAfterTransactionEnded() throws Exception {
     try (TestNode node = TestNode.start(data, Map.of("transaction.state.log.num.partitions", "1"));
         Admin admin = node.admin();
         WireClient connected =
@@ -110,7 +110,8 @@ class LateOffsetCommitTest {
               new EndTxnResponseData());
       assertThat(ended.errorCode()).isZero();
       Await.until(
-          () -> commitOffset(OLD, producer, 4) == Errors.INVALID_TXN_STATE, "it to be refused");
+          () -> commitOffset(OLD, producer, 4) == Errors.INVALID_TXN_STATE,
+          "the commit is rejected");
       assertThat(commitOffset(4, producer, 4)).isEqualTo(Errors.TRANSACTION_ABORTABLE);
       assertThat(admin.listConsumerGroupOffsets("g").partitionsToOffsetAndMetadata().get().values())
           .extracting(offset -> offset.offset())

@@ -41,8 +41,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Two nodes with a listener for each other and one for clients, which advertises names that only
- * those can resolve (KIP-103).
+ * Tests two nodes with an inter-broker listener and a client listener. The client listener
+ * advertises names that only clients can resolve (KIP-103).
  */
 @Timeout(120)
 class ListenersTest {
@@ -53,7 +53,7 @@ class ListenersTest {
   private static TestNode first;
   private static TestNode second;
 
-  /** Of a topic that node 2 alone has: node 1 sends clients there. */
+  /** The ID of a topic that only node 2 hosts, so node 1 redirects clients to node 2. */
   private static Uuid elsewhere;
 
   @BeforeAll
@@ -81,7 +81,7 @@ class ListenersTest {
 
   private static TestNode node(int id, String join) {
     Map<String, String> settings = new HashMap<>();
-    settings.put("milena.cluster.silence.timeout", "20 s"); // on a busy machine, too
+    settings.put("milena.cluster.silence.timeout", "20 s"); // long enough for a busy machine
     settings.putAll(
         Map.of(
             "listeners",
@@ -100,7 +100,7 @@ class ListenersTest {
             "1",
             "milena.cluster.join",
             join,
-            // It resolves, but cannot stand in an address of Akka's: as my_kafka.
+            // Like my_kafka, this name resolves but is not valid in an Akka address.
             "milena.cluster.host",
             "127." + id));
     return TestNode.start(directory.resolve("node-" + id), settings);
@@ -121,7 +121,7 @@ class ListenersTest {
   }
 
   @Test
-  void recordsAreReplicatedByTheListenerThatIsBetweenNodes() throws Exception {
+  void replicatesOverInterBrokerListener() throws Exception {
     Map<String, Object> settings =
         Map.of(
             "bootstrap.servers",
@@ -141,10 +141,10 @@ class ListenersTest {
   }
 
   @Test
-  void everyAnswerTellsTheAddressesOfTheListenerThatItsClientCameBy() throws Exception {
-    assertThat(addressesTold(first.bootstrap()))
+  void responsesAdvertiseAddressesOfClientsListener() throws Exception {
+    assertThat(advertisedAddresses(first.bootstrap()))
         .containsExactly("node-1.invalid:31001", "node-2.invalid:31002");
-    assertThat(addressesTold(addressInside(first)))
+    assertThat(advertisedAddresses(addressInside(first)))
         .containsExactly(sorted(addressInside(first), addressInside(second)));
   }
 
@@ -152,8 +152,8 @@ class ListenersTest {
     return new TreeSet<>(List.of(values)).toArray(String[]::new);
   }
 
-  /** By every API that tells any, all of which must agree. */
-  private static Set<String> addressesTold(String bootstrap) throws Exception {
+  /** Returns the advertised addresses and asserts that all APIs that return addresses agree. */
+  private static Set<String> advertisedAddresses(String bootstrap) throws Exception {
     try (WireClient client = new WireClient(URI.create("kafka://" + bootstrap).getPort())) {
       Set<String> told = new TreeSet<>();
       ask(client, ApiKeys.METADATA, new MetadataRequestData(), new MetadataResponseData())
@@ -237,7 +237,7 @@ class ListenersTest {
   }
 
   @Test
-  void toolsSeeWhatTheSettingsComeTo() throws Exception {
+  void describeConfigsReturnsEffectiveListenerSettings() throws Exception {
     ConfigResource node = new ConfigResource(ConfigResource.Type.BROKER, "1");
     try (Admin admin = inside()) {
       var config = admin.describeConfigs(List.of(node)).all().get(30, TimeUnit.SECONDS).get(node);

@@ -33,7 +33,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Two busy replica sets prefer one of three nodes: one of them moves while it is written. */
+/**
+ * Tests load balancing when two busy replica sets prefer the same one of three nodes. The leader of
+ * one set moves while producers write to it.
+ */
 @Timeout(240)
 class LoadBalancedTest {
   private static final List<String> TOPICS = List.of("a", "b");
@@ -79,7 +82,7 @@ class LoadBalancedTest {
   }
 
   @Test
-  void theLeaderOfABusySetMovesAndNothingIsLostOrRefused() throws Exception {
+  void movesLeaderOfBusySetWithoutLosingOrRejectingRecords() throws Exception {
     start(1, Map.of());
     start(2, Map.of("milena.cluster.join", nodes.get(1).bootstrap()));
     start(3, Map.of("milena.cluster.join", nodes.get(1).bootstrap()));
@@ -139,7 +142,10 @@ class LoadBalancedTest {
     }
   }
 
-  /** Some more records to each topic, each awaited. */
+  /**
+   * Sends 100 more records to each topic, waits for the acknowledgements and returns the next
+   * record number.
+   */
   private static int produce(KafkaProducer<String, String> producer, int from) throws Exception {
     List<Future<RecordMetadata>> sent = new ArrayList<>();
     for (int i = from; i < from + 100; i++) {

@@ -25,7 +25,7 @@ class LogLayoutTest {
   }
 
   @Test
-  void noMessageBeginsALine() {
+  void escapesLineBreaksInMessages() {
     for (String lineBreak : new String[] {"\n", "\r", "\r\n", "\u0085", "\u2028", "\u001b[1G"}) {
       assertThat(logged("refused zz" + lineBreak + FORGED, null))
           .matches("\\S+ \\S+ INFO  authorizer refused zz\\\\\\p{Print}+\n");
@@ -34,7 +34,7 @@ class LogLayoutTest {
   }
 
   @Test
-  void aStackTraceKeepsItsLinesAndTheMessagesInItBeginNone() {
+  void keepsStackTraceLinesButEscapesExceptionMessages() {
     Throwable cause = new IllegalArgumentException("no topic zz\n" + FORGED);
     assertThat(logged("it failed", new IllegalStateException("a\r\n" + FORGED, cause)).lines())
         .noneMatch(line -> line.startsWith(FORGED))

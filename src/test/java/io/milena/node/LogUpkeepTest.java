@@ -32,7 +32,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Retention, leftovers and damage, in a whole node. */
+/**
+ * Tests retention, cleanup of leftover directories and handling of corruption in a complete node.
+ */
 @Timeout(60)
 class LogUpkeepTest {
 
@@ -81,7 +83,7 @@ class LogUpkeepTest {
   }
 
   @Test
-  void oldSegmentsGoBySizeAndByTimeAndTheirFilesAfterTheDelay() throws Exception {
+  void retentionDeletesSegmentsBySizeAndTimeAndFilesAfterDelay() throws Exception {
     try (TestNode node = start()) {
       Map<String, String> config = new HashMap<>();
       config.put("segment.bytes", "" + SEGMENT_BYTES);
@@ -104,7 +106,7 @@ class LogUpkeepTest {
   }
 
   @Test
-  void deletedRecordsAreNotedOnDiskAtOnce() throws Exception {
+  void deleteRecordsCheckpointsLogStartOffsetImmediately() throws Exception {
     try (TestNode node = start();
         Admin admin = node.admin()) {
       createTopic(node, "t", Map.of());
@@ -116,7 +118,7 @@ class LogUpkeepTest {
       Path checkpoint = data.resolve("partitions/log-start-offset-checkpoint");
       Await.until(
           () -> Files.exists(checkpoint) && Files.readString(checkpoint).contains("t 0 7\n"),
-          "what a kill -9 from now on would find");
+          "the log start offset is checkpointed");
     }
     try (TestNode node = start()) {
       assertThat(offset(node, "t", OffsetSpec.earliest())).isEqualTo(7);
@@ -173,8 +175,8 @@ class LogUpkeepTest {
   }
 
   @Test
-  void aLogThatCannotBeOpenedOrWrittenFailsAlone() throws Exception {
-    // The write is to find out, not one of the node's own looks at its files.
+  void failedLogDoesNotAffectOtherLogs() throws Exception {
+    // The write must detect the failure, not the node's periodic file check.
     Map<String, String> blind = Map.of("replica.high.watermark.checkpoint.interval.ms", "3600000");
     try (TestNode node = TestNode.start(data, blind)) {
       createTopic(node, "good", Map.of());
@@ -205,7 +207,7 @@ class LogUpkeepTest {
     }
   }
 
-  /** Nobody writes to it, so nobody would notice before the node stops. */
+  /** The partition is idle, so no write would detect the removal before the node stops. */
   @Test
   void aRemovedDirectoryIsNoticedAndItsOffsetsAreNotUsedAgain() throws Exception {
     Map<String, String> settings = Map.of("replica.high.watermark.checkpoint.interval.ms", "100");
@@ -251,14 +253,14 @@ class LogUpkeepTest {
   }
 
   @Test
-  void garbledTailIsCutAndAFlippedBitCostsItsBatch() throws Exception {
+  void truncatesCorruptTailAndLosesOnlyBatchWithFlippedBit() throws Exception {
     try (TestNode node = start()) {
       for (String topic : List.of("tail", "active", "sealed")) {
         createTopic(node, topic, Map.of("segment.bytes", "" + SEGMENT_BYTES));
         write(node, topic, topic.equals("sealed") ? 200 : 5);
       }
     }
-    // As after a kill -9, with nothing flushed.
+    // Simulate a kill -9 with nothing flushed.
     Files.delete(data.resolve("partitions/.kafka_cleanshutdown"));
     Files.delete(data.resolve("partitions/recovery-point-offset-checkpoint"));
     Files.write(
@@ -273,7 +275,7 @@ class LogUpkeepTest {
           () ->
               Files.exists(recoveryPoints)
                   && Files.readString(recoveryPoints).contains("tail 0 6\n"),
-          "the next start need not check it once more");
+          "the recovery point is checkpointed");
       assertThat(offset(node, "tail", OffsetSpec.latest())).isEqualTo(6);
       write(node, "tail", 0);
       assertThat(offset(node, "tail", OffsetSpec.latest())).isEqualTo(7);
@@ -288,7 +290,7 @@ class LogUpkeepTest {
     }
   }
 
-  /** What can be read of a partition whose first batch is refused. */
+  /** Returns the readable values of a partition whose first batch is corrupt. */
   private static List<String> readAround(TestNode node, String topic, long end) {
     TopicPartition partition = new TopicPartition(topic, 0);
     List<String> values = new ArrayList<>();

@@ -18,20 +18,21 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.requests.AbstractResponse;
 
 /**
- * A row of the table of which rights each API needs. The requests are about one topic, group or
- * transactional id.
+ * A row in the table of permissions that each API requires. Each request refers to one topic, group
+ * or transactional ID.
  *
- * @param range of versions, as "4-14" or "6"; empty for all
- * @param fields of the request, as "NAME=VALUE NAME=VALUE"
- * @param needed by right, as "READ TOPIC": the type of resource that is refused without it, or
- *     {@link #NOTHING}
+ * @param range the versions, such as "4-14" or "6"; empty for all versions
+ * @param fields the request fields, as "NAME=VALUE NAME=VALUE"
+ * @param needed a map from each permission, such as "READ TOPIC", to the resource type whose
+ *     authorization fails without it, or to {@link #NOTHING}
  */
 public record NeededRights(ApiKeys api, String range, String fields, Map<String, String> needed) {
 
   /**
-   * API and versions (all unless given); fields of the request; rights. Who lacks one is told what
-   * stands behind the arrow, by default that the resource of this type was refused; NOTHING means
-   * that the answer does not mention what there is.
+   * The columns are the API and its versions (all by default), the request fields and the
+   * permissions. A client that lacks a permission gets the authorization error for the resource
+   * type after the arrow, by default the permission's own type. NOTHING means that the response
+   * omits the resource instead.
    */
   private static final String TABLE =
       """
@@ -128,12 +129,12 @@ public record NeededRights(ApiKeys api, String range, String fields, Map<String,
           Errors.CLUSTER_AUTHORIZATION_FAILED,
           Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
 
-  /** Of the topic, the group and the transactional id. */
+  /** The name of the topic, the group and the transactional ID. */
   public static final String NAME = "guarded";
 
   private static final SimpleRecord RECORD = new SimpleRecord(1, "key".getBytes(), null);
 
-  /** In place of a refusal the answer leaves out what there is. */
+  /** Indicates that the response omits the resource instead of returning an authorization error. */
   public static final String NOTHING = "NOTHING";
 
   public static List<NeededRights> all() {
@@ -152,7 +153,7 @@ public record NeededRights(ApiKeys api, String range, String fields, Map<String,
         ApiKeys.valueOf(api[0]), api.length > 1 ? api[1] : "", columns[1], needed);
   }
 
-  /** Those that the row is about, given the oldest and the newest that are served. */
+  /** Returns the versions that this row covers, given the oldest and newest supported versions. */
   public List<Integer> versions(int oldest, int newest) {
     List<Integer> ends =
         range.isEmpty()
@@ -183,7 +184,7 @@ public record NeededRights(ApiKeys api, String range, String fields, Map<String,
     return FilledRequest.of(api, version, NAME, values);
   }
 
-  /** The errors in an answer that say that a right is missing. */
+  /** Returns the authorization errors in a response. */
   public static Set<Errors> refusals(AbstractResponse answer) {
     Set<Errors> errors = EnumSet.noneOf(Errors.class);
     errors.addAll(answer.errorCounts().keySet());

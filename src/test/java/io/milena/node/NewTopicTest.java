@@ -38,9 +38,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What the metadata says is there answers at once: each API about partitions, asked in the same
- * moment in which CreateTopics has been answered. Refused, some clients hand the error to their
- * users.
+ * Tests that every partition API serves a topic immediately after CreateTopics responds. Some
+ * clients would pass an error at this point on to the application.
  */
 @Timeout(60)
 class NewTopicTest {

@@ -49,9 +49,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Random damage to record batches and to the bodies of every request, through a socket into a whole
- * node. What is damaged is refused with the error that Kafka has for it, or its connection is
- * closed; another connection is served all the while, and all it wrote is read again. {@code
+ * Sends randomly corrupted record batches and request bodies of every API to a complete node over a
+ * socket. The node must reject corrupt input with Kafka's error code or close the connection. A
+ * second connection must be served throughout, and all its records must be readable. {@code
  * -Dmilena.seed=N} replays a run.
  */
 @Timeout(120)
@@ -61,12 +61,12 @@ class NodeFuzzTest {
   private static final int REQUEST_ROUNDS = 1_500;
   private static final int VERSION = 9;
 
-  /** The CRC of a batch, and where it covers begins (KIP-98). */
+  /** The positions of a batch's CRC and of the first byte that the CRC covers (KIP-98). */
   private static final int CRC = 17;
 
   private static final int CRC_COVERED = 21;
 
-  /** The byte of the attributes that says how a batch is compressed. */
+  /** The position of the attributes byte that holds the compression codec. */
   private static final int COMPRESSION = 22;
 
   @TempDir Path data;
@@ -134,7 +134,7 @@ class NodeFuzzTest {
         .getFirst();
   }
 
-  /** The connection that does nothing wrong. */
+  /** Asserts that the well-behaved connection is still served. */
   private void otherIsServed(int round) throws Exception {
     PartitionProduceResponse answer =
         send(other, "other", batch(Compression.NONE, 1, (int) otherNextOffset));
@@ -180,7 +180,7 @@ class NodeFuzzTest {
   }
 
   @Test
-  void aBitThatTheCrcCoversMakesTheBatchCorrupt() throws Exception {
+  void rejectsBatchWithFlippedBitCoveredByCrc() throws Exception {
     for (int round = 0; round < BATCH_ROUNDS / 5; round++) {
       ByteBuffer bytes = batch(compression(random.nextInt(6)), 3, round).buffer();
       int position = CRC + random.nextInt(bytes.limit() - CRC);
@@ -197,12 +197,11 @@ class NodeFuzzTest {
   }
 
   /**
-   * Only header and checksum of a compressed batch are checked on the way in, so what a client
-   * compressed wrongly goes to a topic of its own; an uncompressed batch is checked to its last
-   * byte.
+   * Produce validates only the header and checksum of a compressed batch, so corrupt compressed
+   * batches go to a separate topic. An uncompressed batch is validated completely.
    */
   @Test
-  void whatIsAcceptedOfDamagedUncompressedBatchesCanBeRead() throws Exception {
+  void acceptedMutatedUncompressedBatchesAreReadable() throws Exception {
     Map<Errors, Integer> answers = new EnumMap<>(Errors.class);
     WireClient client = new WireClient(port);
     for (int round = 0; round < BATCH_ROUNDS; round++) {
@@ -243,13 +242,13 @@ class NodeFuzzTest {
   }
 
   @Test
-  void noDamagedRequestDisturbsAnother() throws Exception {
+  void corruptRequestsDoNotAffectOtherConnections() throws Exception {
     List<ApiKeys> apis = List.copyOf(EveryVersionTest.AGREED.keySet());
     for (int round = 0; round < REQUEST_ROUNDS; round++) {
       ApiKeys api = apis.get(random.nextInt(apis.size()));
       int latest = api.latestVersion(false);
       ApiMessage request = request(api);
-      // What is filled in may not exist in older versions; an empty request does in all.
+      // Populated fields may not exist in older versions, but an empty request is valid in all.
       boolean filled = !request.equals(api.messageType.newRequest());
       int version =
           filled ? latest : api.oldestVersion() + random.nextInt(latest - api.oldestVersion() + 1);
@@ -257,10 +256,11 @@ class NodeFuzzTest {
         client.send(damaged(WireClient.frame(api, version, round, request)));
         client.closeOutput();
         while (!client.isClosedByServer()) {
-          // An answer's byte; on to the next.
+          // Discard the response bytes.
         }
       } catch (SocketException closed) {
-        // By the node while sending: what it should do with most of this.
+        // The node closed the connection during the send, which is expected for most corrupt
+        // requests.
       }
       if (round % 10 == 0) {
         otherIsServed(round);
@@ -269,7 +269,7 @@ class NodeFuzzTest {
     everythingOfOtherIsThere();
   }
 
-  /** A frame of the right size whose header's first fields are whole and whose rest is not. */
+  /** Corrupts a frame, leaving its size and the first header fields intact. */
   private byte[] damaged(byte[] frame) {
     int firstDamaged = Integer.BYTES + 8; // size; API, version and correlation id
     if (frame.length <= firstDamaged) {
@@ -289,7 +289,7 @@ class NodeFuzzTest {
   private ApiMessage request(ApiKeys api) {
     return switch (api) {
       case PRODUCE ->
-          // Version 13 names the topic by its id: an unknown one.
+          // Version 13 identifies the topic by ID. This ID is unknown.
           new ProduceRequestData()
               .setAcks((short) 1)
               .setTopicData(

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Stock Java clients that exceed quotas, which an admin client gave them. */
+/** Tests standard Java clients that exceed quotas set through the admin client. */
 @Timeout(60)
 class QuotasTest {
 
@@ -43,7 +43,8 @@ class QuotasTest {
 
   @BeforeAll
   static void start() {
-    // A rate is that of the last second or two: a single record exceeds it, and is soon forgotten.
+    // Rates cover only the last second or two, so one record exceeds the quota and soon leaves the
+    // window.
     node =
         TestNode.start(data, Map.of("quota.window.num", "2", "controller.quota.window.num", "2"));
     admin = node.admin();
@@ -66,14 +67,14 @@ class QuotasTest {
         .get();
   }
 
-  /** The longest time that an answer has had a client wait, in milliseconds. */
+  /** Returns the maximum throttle time that a client has received, in milliseconds. */
   private static double throttleMs(Map<MetricName, ? extends Metric> metrics, String name) {
     Optional<? extends Metric> found =
         metrics.values().stream().filter(each -> each.metricName().name().equals(name)).findFirst();
     return (double) found.orElseThrow().metricValue();
   }
 
-  /** How long answers have a new producer wait. */
+  /** Sends records with a new producer and returns its maximum throttle time in milliseconds. */
   private static double produce(String clientId, int records) throws Exception {
     try (var producer = node.bytesProducer(Map.of("client.id", clientId))) {
       for (int i = 0; i < records; i++) {
@@ -84,7 +85,7 @@ class QuotasTest {
   }
 
   @Test
-  void producersWaitWhileTheyHaveAQuota() throws Exception {
+  void throttlesProducersWhileQuotaIsSet() throws Exception {
     limit("writer", QuotaType.PRODUCER_BYTE_RATE, 100_000.0);
     assertThat(produce("writer", 2)).isPositive();
     limit("writer", QuotaType.PRODUCER_BYTE_RATE, null);
@@ -92,7 +93,7 @@ class QuotasTest {
   }
 
   @Test
-  void consumersGetEverythingAndWaitWhileTheyHaveAQuota() throws Exception {
+  void throttledConsumersReceiveAllRecords() throws Exception {
     produce("free", 3);
     limit("reader", QuotaType.CONSUMER_BYTE_RATE, 100_000.0);
     try (var consumer = node.bytesConsumer(Map.of("client.id", "reader"))) {
@@ -106,7 +107,7 @@ class QuotasTest {
   }
 
   @Test
-  void whoCreatesAndDeletesTooMuchIsRefused() throws Exception {
+  void rejectsTopicChangesAboveControllerMutationRate() throws Exception {
     limit("builder", QuotaType.CONTROLLER_MUTATION_RATE, 0.01);
     try (Admin builder = builder()) {
       builder.createTopics(List.of(new NewTopic("first", 3, (short) 1))).all().get();
@@ -134,7 +135,10 @@ class QuotasTest {
     return Admin.create(Map.of("bootstrap.servers", node.bootstrap(), "client.id", "builder"));
   }
 
-  /** By a client of its own: one that was refused waits with whatever it asks next. */
+  /**
+   * Asserts that a change is throttled. Uses a new client, because a throttled client delays its
+   * next request.
+   */
   private static void assertRefused(Function<Admin, KafkaFuture<Void>> change) {
     try (Admin builder = builder()) {
       assertThatThrownBy(() -> change.apply(builder).get())

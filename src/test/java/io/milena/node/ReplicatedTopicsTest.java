@@ -39,7 +39,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Topics with three replicas on three whole nodes in this JVM. */
+/** Tests topics with three replicas on three complete nodes in this JVM. */
 @Timeout(240)
 class ReplicatedTopicsTest {
   private static final String TOPIC = "replicated";
@@ -119,7 +119,10 @@ class ReplicatedTopicsTest {
     }
   }
 
-  /** The segments of the topic on a node, by path within its partitions' directories. */
+  /**
+   * Returns the contents of the topic's segments on a node, keyed by partition directory and file
+   * name.
+   */
   private Map<String, byte[]> segments(int node) throws IOException {
     Map<String, byte[]> found = new TreeMap<>();
     try (Stream<Path> files = Files.walk(directory.resolve("node-" + node))) {
@@ -147,7 +150,7 @@ class ReplicatedTopicsTest {
                 entry -> java.util.Arrays.equals(entry.getValue(), other.get(entry.getKey())));
   }
 
-  /** Every record is there once, in the order in which it was sent. */
+  /** Asserts that every record appears exactly once, in send order. */
   private void assertEachOnce(int count) {
     List<String> violations = new ArrayList<>();
     Map<Integer, Integer> last = new TreeMap<>();
@@ -181,7 +184,7 @@ class ReplicatedTopicsTest {
   }
 
   @Test
-  void everyNodeHasTheSameBytesAlsoAfterOneWasAway() throws Exception {
+  void replicasAreByteIdenticalAfterNodeRestarts() throws Exception {
     assertThat(partitions()).allSatisfy(partition -> assertThat(partition.replicas()).hasSize(3));
     int sent = 3_050;
     try (KafkaProducer<String, String> producer = producer()) {
@@ -235,9 +238,12 @@ class ReplicatedTopicsTest {
     }
   }
 
-  /** While it is stopped, so that its start finds it: as after a kill -9, nothing was flushed. */
+  /**
+   * The logs are corrupted while the node is stopped. Startup detects this because nothing is
+   * marked as flushed, as after a kill -9.
+   */
   @Test
-  void aReplicaThatIsFoundDamagedAtItsStartIsCopiedFromItsLeader() throws Exception {
+  void replicaFoundCorruptAtStartupIsRestoredFromLeader() throws Exception {
     try (KafkaProducer<String, String> producer = producer()) {
       acknowledged(send(producer, 0, 3_000));
       nodes.remove(1).close();
@@ -259,9 +265,12 @@ class ReplicatedTopicsTest {
     assertEachOnce(3_600);
   }
 
-  /** Sealed by a restart, say: nobody looks there before a follower needs it. */
+  /**
+   * The corrupt data is not read until a follower needs it, as with a segment that was sealed by a
+   * restart.
+   */
   @Test
-  void aLeaderWhoseRecordsAreRefusedLeavesTheLeadAndIsCopiedToo() throws Exception {
+  void leaderWithCorruptRecordsResignsAndIsRestored() throws Exception {
     try (KafkaProducer<String, String> producer = producer()) {
       acknowledged(send(producer, 0, 3_000));
     }
@@ -277,9 +286,9 @@ class ReplicatedTopicsTest {
     assertEachOnce(3_000);
   }
 
-  /** The consumer is a stock one: it would fail at every poll once it had been sent the batch. */
+  /** A standard consumer would fail on every poll after it had received the corrupt batch. */
   @Test
-  void damageInASealedSegmentIsHealedByReadingItAndNoConsumerSeesIt() throws Exception {
+  void corruptSealedSegmentIsRepairedOnReadWithoutConsumerErrors() throws Exception {
     try (Admin admin = nodes.get(2).admin()) {
       ConfigResource topic = new ConfigResource(ConfigResource.Type.TOPIC, TOPIC);
       AlterConfigOp small =
@@ -304,18 +313,18 @@ class ReplicatedTopicsTest {
                 sound,
                 0,
                 sound.length / 2 + 1),
-        "the damaged replica is repaired");
+        "the corrupt replica is repaired");
     Await.until(this::everyReplicaIsInSync, "every replica in sync again");
   }
 
   @Test
-  void aDirectoryThatIsRemovedWhileItsNodeRunsIsCopiedAnew() throws Exception {
+  void partitionDirectoryRemovedAtRuntimeIsRestored() throws Exception {
     try (KafkaProducer<String, String> producer = producer()) {
       acknowledged(send(producer, 0, 3_000));
       awaitSameBytesEverywhere();
       Path removed = log(1, 0);
       delete(removed.getParent());
-      Await.until(() -> Files.exists(removed), "it is made anew");
+      Await.until(() -> Files.exists(removed), "the log is recreated");
       acknowledged(send(producer, 3_000, 3_600));
     }
     Await.until(this::everyReplicaIsInSync, "every replica in sync again");
@@ -324,11 +333,11 @@ class ReplicatedTopicsTest {
   }
 
   /**
-   * A starting node goes through images of the past, in one of which the partition is elsewhere: it
-   * removed the log then, and with it every record.
+   * A starting node replays old metadata images, in one of which the partition is on another node.
+   * The node used to delete the log at that point and lose all its records.
    */
   @Test
-  void aPartitionThatWasElsewhereForAWhileOutlivesARestart() throws Exception {
+  void partitionReassignedAwayAndBackSurvivesRestart() throws Exception {
     TopicPartition partition = new TopicPartition("wanderer", 0);
     try (Admin admin = nodes.get(2).admin()) {
       admin

@@ -48,8 +48,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Which rights each API needs, in every version that a node serves: all in a row of {@link
- * NeededRights} are needed, and no other is.
+ * Tests the permissions that each API requires in every supported version. The permissions in a row
+ * of {@link NeededRights} must be both necessary and sufficient.
  */
 @Timeout(120)
 class RightsTest {
@@ -77,7 +77,7 @@ class RightsTest {
     node.close();
   }
 
-  /** Allows just these, each written as in the table. */
+  /** An authorizer that allows only the given permissions, in the table's notation. */
   private record Rights(List<String> allowed) implements Authorizer {
     @Override
     public boolean allows(
@@ -97,7 +97,7 @@ class RightsTest {
     }
   }
 
-  /** Whatever was deleted is there again. */
+  /** Creates the topic and the group, or recreates them if a request deleted them. */
   private static void createTopicAndGroup() throws Exception {
     if (node.node().metadata().service().image().topic(NAME) == null) {
       topicId = admin.createTopics(List.of(new NewTopic(NAME, 1, (short) 1))).topicId(NAME).get();
@@ -118,7 +118,7 @@ class RightsTest {
 
   @ParameterizedTest
   @MethodSource("io.milena.node.NeededRights#all")
-  void eachRightIsNeededAndNoOther(NeededRights row) throws Exception {
+  void listedPermissionsAreNecessaryAndSufficient(NeededRights row) throws Exception {
     ApiKeys key = row.api();
     ApiHandler handler = handlers.get(key);
     Map<String, String> needed = row.needed();
@@ -147,7 +147,7 @@ class RightsTest {
     }
   }
 
-  /** The answer, or the error response, as a connection has it. */
+  /** Returns the response or error response that a client would receive. */
   private static AbstractResponse ask(Authorizer authorizer, NeededRights row, int version)
       throws Exception {
     ApiKeys api = row.api();
@@ -170,7 +170,7 @@ class RightsTest {
   }
 
   @Test
-  void aTransactionIsDescribedWithTheTopicsThatMayBeDescribed() throws Exception {
+  void describeTransactionsOmitsUnauthorizedTopics() throws Exception {
     createTopicAndGroup();
     List<String> rights = List.of("DESCRIBE TRANSACTIONAL_ID");
     try (KafkaProducer<String, String> producer = node.producer(Map.of("transactional.id", NAME))) {

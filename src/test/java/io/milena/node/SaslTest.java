@@ -43,7 +43,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Stock Java clients, and other nodes, log in to whole nodes. */
+/** Tests SASL authentication of standard Java clients and of other nodes against complete nodes. */
 @Timeout(120)
 class SaslTest {
 
@@ -100,7 +100,8 @@ class SaslTest {
     assertThat(admin.describeCluster().nodes().get(30, TimeUnit.SECONDS)).isNotEmpty();
   }
 
-  private static <T extends Exception> void isRefused(Admin admin, Class<T> as, String message) {
+  private static <T extends Exception> void assertRejected(
+      Admin admin, Class<T> as, String message) {
     assertThatThrownBy(() -> isServed(admin))
         .isInstanceOf(ExecutionException.class)
         .cause()
@@ -109,13 +110,13 @@ class SaslTest {
   }
 
   @Test
-  void plainWantsThePasswordOfTheConfiguration() throws Exception {
+  void plainRequiresConfiguredPassword() throws Exception {
     TestNode node = start("PLAIN", Map.of());
     try (Admin admin = admin(node, "PLAIN", plain("ana", "secret"))) {
       isServed(admin);
     }
     try (Admin admin = admin(node, "PLAIN", plain("ana", "wrong"))) {
-      isRefused(
+      assertRejected(
           admin,
           SaslAuthenticationException.class,
           "Authentication failed: Invalid username or password");
@@ -126,7 +127,8 @@ class SaslTest {
             "OAUTHBEARER",
             OAuthBearerLoginModule.class.getName()
                 + " required unsecuredLoginStringClaim_sub=\"x\";")) {
-      isRefused(admin, UnsupportedSaslMechanismException.class, "enabled mechanisms are [PLAIN]");
+      assertRejected(
+          admin, UnsupportedSaslMechanismException.class, "enabled mechanisms are [PLAIN]");
     }
   }
 
@@ -136,7 +138,7 @@ class SaslTest {
     node.setPassword("bob", "of-scram");
     try (Admin admin = admin(node, "PLAIN", plain("bob", "of-scram"));
         HttpClients http = new HttpClients(node.http())) {
-      isRefused(admin, SaslAuthenticationException.class, "Invalid username or password");
+      assertRejected(admin, SaslAuthenticationException.class, "Invalid username or password");
       assertThat(
               http.bytes(HttpClients.as("bob", "of-scram", http.request("/topics"))).statusCode())
           .isEqualTo(401);
@@ -175,7 +177,7 @@ class SaslTest {
     }
   }
 
-  /** KIP-684. */
+  /** Tests mutual TLS on SASL_SSL listeners (KIP-684). */
   @Test
   void saslSslRequiresCertificatesOnlyWithTheListenerPrefix() throws Exception {
     TestCertificates authority = new TestCertificates(directory, "authority");
@@ -202,7 +204,7 @@ class SaslTest {
     }
     client.put("bootstrap.servers", node.node().kafkaAddresses().getLast().toString());
     try (Admin admin = Admin.create(client)) {
-      isRefused(admin, SslAuthenticationException.class, "");
+      assertRejected(admin, SslAuthenticationException.class, "");
     }
   }
 
@@ -216,14 +218,14 @@ class SaslTest {
   }
 
   @Test
-  void scramWantsThePasswordOfTheUser() throws Exception {
+  void scramRequiresCurrentPassword() throws Exception {
     TestNode node = start("SCRAM-SHA-512", Map.of());
     node.setPassword("ana", "secret");
     try (Admin admin = admin(node, "SCRAM-SHA-512", scram("ana", "secret"))) {
       isServed(admin);
     }
     try (Admin admin = admin(node, "SCRAM-SHA-512", scram("ana", "wrong"))) {
-      isRefused(
+      assertRejected(
           admin,
           SaslAuthenticationException.class,
           "Authentication failed during authentication due to invalid credentials with SASL"
@@ -240,9 +242,9 @@ class SaslTest {
         .formatted(ScramLoginModule.class.getName(), user, password);
   }
 
-  /** KIP-48. */
+  /** Tests delegation tokens (KIP-48). */
   @Test
-  void theBearerOfADelegationTokenIsServed() throws Exception {
+  void authenticatesWithDelegationToken() throws Exception {
     TestNode node = start("SCRAM-SHA-256", Map.of("delegation.token.secret.key", "of the nodes"));
     node.setPassword("ana", "secret");
     DelegationToken token;
@@ -255,11 +257,11 @@ class SaslTest {
         admin(node, "SCRAM-SHA-256", byToken(scram(id, token.hmacAsBase64String())))) {
       isServed(admin);
       assertThatThrownBy(() -> admin.createDelegationToken().delegationToken().get())
-          .as("a token makes no others")
+          .as("a token cannot be used to create tokens")
           .hasCauseInstanceOf(UnsupportedByAuthenticationException.class);
     }
     try (Admin admin = admin(node, "SCRAM-SHA-256", byToken(scram(id, "a guess")))) {
-      isRefused(admin, SaslAuthenticationException.class, "invalid credentials");
+      assertRejected(admin, SaslAuthenticationException.class, "invalid credentials");
     }
   }
 
@@ -267,9 +269,9 @@ class SaslTest {
     return jaas.replace(";", " tokenauth=\"true\";");
   }
 
-  /** KIP-368: the client logs in again before its session ends, and nobody notices. */
+  /** The client re-authenticates transparently before its session expires (KIP-368). */
   @Test
-  void clientsLogInAgainInTime() throws Exception {
+  void clientsReauthenticateBeforeSessionExpires() throws Exception {
     TestNode node = start("PLAIN", Map.of("connections.max.reauth.ms", "500"));
     long endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(3);
     try (Admin admin = admin(node, "PLAIN", plain("ana", "secret"), "retries", "0")) {
@@ -286,7 +288,7 @@ class SaslTest {
   }
 
   @Test
-  void tokensThatNobodySignedAreForDevelopment() throws Exception {
+  void acceptsUnsecuredTokensWithoutJwksEndpoint() throws Exception {
     TestNode node = start("OAUTHBEARER", Map.of());
     String jaas =
         OAuthBearerLoginModule.class.getName() + " required unsecuredLoginStringClaim_sub=\"ana\";";
@@ -313,10 +315,10 @@ class SaslTest {
       isServed(admin);
     }
     try (Admin admin = bearer(node, foreign.token("milena", 10))) {
-      isRefused(admin, SaslAuthenticationException.class, "{\"status\":\"invalid_token\"}");
+      assertRejected(admin, SaslAuthenticationException.class, "{\"status\":\"invalid_token\"}");
     }
     try (Admin admin = bearer(node, provider.token("others", 10))) {
-      isRefused(admin, SaslAuthenticationException.class, "{\"status\":\"invalid_token\"}");
+      assertRejected(admin, SaslAuthenticationException.class, "{\"status\":\"invalid_token\"}");
     }
   }
 
@@ -337,9 +339,9 @@ class SaslTest {
         OAuthBearerLoginCallbackHandler.class.getName());
   }
 
-  /** All that they say to each other is behind a login, from the search for a cluster on. */
+  /** All inter-node traffic is authenticated, starting with cluster discovery. */
   @Test
-  void nodesLogInToEachOther() throws Exception {
+  void nodesAuthenticateToEachOther() throws Exception {
     TestNode first = start("PLAIN", Map.of());
     TestNode second = start("PLAIN", Map.of("milena.cluster.join", first.bootstrap()));
     try (Admin admin = admin(second, "PLAIN", plain("ana", "secret"))) {
@@ -359,9 +361,9 @@ class SaslTest {
     }
   }
 
-  /** Whoever joins is told the cluster's secret, by which anybody is taken for a node. */
+  /** A joining node receives the cluster secret, which lets its holder authenticate as a node. */
   @Test
-  void onlyWhoMayActForTheClusterJoinsIt() throws Exception {
+  void joiningRequiresClusterActionPermission() throws Exception {
     TestNode node =
         start(
             "PLAIN",
@@ -397,7 +399,7 @@ class SaslTest {
   }
 
   @Test
-  void newNodesThatFoundAClusterLogInToEachOther() throws Exception {
+  void bootstrappingNodesAuthenticateToEachOther() throws Exception {
     List<String> addresses =
         List.of("127.0.0.1:" + FreePorts.next(), "127.0.0.1:" + FreePorts.next());
     List<CompletableFuture<TestNode>> starting = new ArrayList<>();

@@ -62,7 +62,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Two nodes that {@code milena.secure} has set up, the second of which was let in by a token. */
+/** Tests two nodes that are set up by {@code milena.secure}. The second node joins with a token. */
 @Timeout(180)
 class SecuredNodesTest {
 
@@ -99,7 +99,7 @@ class SecuredNodesTest {
   }
 
   @Test
-  void stockClientsLogInByWhatTheNodeHasLeftForItsOwner() throws Exception {
+  void clientsAuthenticateWithGeneratedClientProperties() throws Exception {
     try (Admin admin = access.admin()) {
       NewTopic topic = new NewTopic("t", 1, (short) 2).configs(Map.of("min.insync.replicas", "2"));
       admin.createTopics(List.of(topic)).all().get(30, TimeUnit.SECONDS);
@@ -115,7 +115,7 @@ class SecuredNodesTest {
   }
 
   @Test
-  void httpIsEncryptedAndAsksForTheSameUsers() throws Exception {
+  void httpIsEncryptedAndAuthenticatesTheSameUsers() throws Exception {
     HttpRequest request =
         access.request(first.node().httpAddress().orElseThrow() + "/v3/clusters").build();
     HttpRequest anonymous = HttpRequest.newBuilder(request.uri()).build();
@@ -126,13 +126,16 @@ class SecuredNodesTest {
   }
 
   @Test
-  void aWrongPasswordIsRefused() throws Exception {
-    refuseLogin(access.as(SecuredDefaults.ADMINISTRATOR, "a guess").settings());
+  void rejectsWrongPassword() throws Exception {
+    assertAuthenticationFails(access.as(SecuredDefaults.ADMINISTRATOR, "a guess").settings());
   }
 
-  /** Whoever could log in by it would have a name, if one without rights. */
+  /**
+   * Otherwise the token's holder would be an authenticated principal, although one without
+   * permissions.
+   */
   @Test
-  void aTokenToJoinIsNoLogin() throws Exception {
+  void joinTokenCannotAuthenticateClient() throws Exception {
     DelegationToken token = access.delegationTokenToJoin(Duration.ofHours(1));
     Map<String, String> settings = new HashMap<>(access.settings());
     settings.put(
@@ -141,11 +144,11 @@ class SecuredNodesTest {
             .formatted(
                 token.tokenInfo().tokenId(), Base64.getEncoder().encodeToString(token.hmac())));
 
-    refuseLogin(settings);
+    assertAuthenticationFails(settings);
   }
 
   @Test
-  void rightsOnTokensMakeNoNode() throws Exception {
+  void tokenPermissionsDoNotGrantAccessToJoinTokens() throws Exception {
     first.setPassword("clerk", "secret");
     second.setPassword("clerk", "secret");
     access.joinToken(Duration.ofHours(1));
@@ -167,7 +170,7 @@ class SecuredNodesTest {
     }
   }
 
-  private static void refuseLogin(Map<String, String> settings) {
+  private static void assertAuthenticationFails(Map<String, String> settings) {
     try (Admin admin = Admin.create(Map.<String, Object>copyOf(settings))) {
       assertThatThrownBy(() -> admin.listTopics().names().get(30, TimeUnit.SECONDS))
           .isInstanceOf(ExecutionException.class)
@@ -176,14 +179,14 @@ class SecuredNodesTest {
   }
 
   @Test
-  void aNodeJoinsByATokenOnceAndInTimeOnly() throws Exception {
-    refuseToJoin(usedToken, "the token has already been used, has expired");
-    refuseToJoin(
+  void joinTokenIsSingleUseAndExpires() throws Exception {
+    assertJoinRejected(usedToken, "the token has already been used, has expired");
+    assertJoinRejected(
         access.joinToken(Duration.ofMillis(1)), "the token has already been used, has expired");
-    refuseToJoin("", "the token (MILENA_TOKEN) is invalid");
+    assertJoinRejected("", "the token (MILENA_TOKEN) is invalid");
     String good = access.joinToken(Duration.ofHours(1));
-    refuseToJoin(good.replaceFirst("\\.[^.]{4}", ".xxxx"), "rejected the join request");
-    refuseToJoin(
+    assertJoinRejected(good.replaceFirst("\\.[^.]{4}", ".xxxx"), "rejected the join request");
+    assertJoinRejected(
         good.replaceFirst("....$", "xxxx"), "does not belong to the cluster that issued the token");
     assertThatThrownBy(() -> node(3, Map.of("milena.cluster.join", first.bootstrap())))
         .isInstanceOf(StartupException.class)
@@ -192,14 +195,14 @@ class SecuredNodesTest {
     join(3, good).close();
   }
 
-  private static void refuseToJoin(String token, String reason) {
+  private static void assertJoinRejected(String token, String reason) {
     assertThatThrownBy(() -> join(3, token))
         .isInstanceOf(StartupException.class)
         .hasMessageContaining(reason);
   }
 
   @Test
-  void whoHasNoSecretIsNoNode() throws Exception {
+  void interNodeApisRequireClusterSecret() throws Exception {
     TlsContext trusting = TlsContext.ofClient(access.settings());
     PeerSecurity encrypted = new PeerSecurity(trusting);
     ClusterSecret guessed = new ClusterSecret("guessed", Uuid.randomUuid());
@@ -214,16 +217,16 @@ class SecuredNodesTest {
     try (Socket socket = new Socket()) {
       socket.connect(new InetSocketAddress("127.0.0.1", remotingPort()));
       socket.setSoTimeout(30_000);
-      // With TLS 1.3 a client hears only when it reads that it should have shown a certificate.
+      // With TLS 1.3, a client learns that a certificate was required only when it reads.
       assertThatThrownBy(() -> trusting.connect(socket, "127.0.0.1", 1).getInputStream().read())
           .isInstanceOf(IOException.class)
           .hasMessageContaining("certificate_required");
     }
   }
 
-  /** As who has asked a cluster for its secret while it was open. */
+  /** Simulates an attacker who obtained the cluster secret before the cluster was secured. */
   @Test
-  void theSecretMakesNoNodeWithoutACertificateOfTheCluster() throws Exception {
+  void clusterSecretIsInsufficientWithoutClusterCertificate() throws Exception {
     ClusterSecret secret;
     try (Admin admin = access.admin()) {
       secret =
@@ -253,7 +256,7 @@ class SecuredNodesTest {
               ask(PrivateClient.ofNode(new PeerSecurity(tls), secret), PrivateApi.CLUSTER_INFO))
           .isInstanceOf(IOException.class);
     }
-    refuseLogin(
+    assertAuthenticationFails(
         access.as(SecuredDefaults.ADMINISTRATOR, secret.derive("administrator")).settings());
     TlsContext genuine = TlsContext.ofNodes(authority.resolveSibling("node.pem"), authority);
     ask(PrivateClient.ofNode(new PeerSecurity(genuine), secret), PrivateApi.CLUSTER_INFO);
@@ -264,10 +267,11 @@ class SecuredNodesTest {
   }
 
   /**
-   * At every port. Akka's speaks to nobody without a certificate, so there is no more to damage.
+   * Fuzzes every port. Akka's port requires a client certificate, so only its handshake can be
+   * fuzzed.
    */
   @Test
-  void nothingThatComesBeforeALoginIsServedOrDoesHarm() throws Exception {
+  void unauthenticatedInputLeaksNothingAndCausesNoHarm() throws Exception {
     String topic = "not-for-strangers";
     try (Admin admin = access.admin()) {
       admin
@@ -297,8 +301,8 @@ class SecuredNodesTest {
     try (Admin admin = access.admin()) {
       assertThat(admin.listTopics().names().get(30, TimeUnit.SECONDS)).contains(topic);
     }
-    httpIsEncryptedAndAsksForTheSameUsers();
-    whoHasNoSecretIsNoNode(); // Akka's port still answers.
+    httpIsEncryptedAndAuthenticatesTheSameUsers();
+    interNodeApisRequireClusterSecret(); // Akka's port still responds.
   }
 
   private static void ask(PrivateClient client, short api) throws IOException {
@@ -312,7 +316,7 @@ class SecuredNodesTest {
   }
 
   @Test
-  void toolsAreShownNoSecret() throws Exception {
+  void describeConfigsHidesSecrets() throws Exception {
     ConfigResource node = new ConfigResource(ConfigResource.Type.BROKER, "1");
     try (Admin admin = access.admin()) {
       assertThat(admin.describeConfigs(List.of(node)).all().get(30, TimeUnit.SECONDS).toString())

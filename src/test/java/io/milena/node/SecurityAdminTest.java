@@ -44,7 +44,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Users, ACLs and quotas, by the stock Admin client, and what is left of them after a restart. */
+/**
+ * Tests the management of users, ACLs and quotas with the standard Admin client, including across a
+ * restart.
+ */
 @Timeout(60)
 class SecurityAdminTest {
 
@@ -60,7 +63,7 @@ class SecurityAdminTest {
   @TempDir Path data;
 
   @Test
-  void whatIsSetIsDescribedAndOutlivesTheNode() throws Exception {
+  void usersAclsAndQuotasSurviveRestart() throws Exception {
     Path users = Files.writeString(data.resolve("users"), "admin=first\n");
     Map<String, String> settings =
         Map.of(
@@ -132,14 +135,17 @@ class SecurityAdminTest {
         AclPermissionType.ALLOW);
   }
 
-  /** What nodes ask of each other for it is theirs by being nodes. */
+  /**
+   * The inter-node requests made on the client's behalf need no ACLs, because nodes are always
+   * authorized.
+   */
   @Test
-  void aClientWithJustWhatItNeedsUsesTransactionsAndGroupsAcrossNodes() throws Exception {
+  void minimalAclsAllowTransactionsAndGroupsAcrossNodes() throws Exception {
     Map<String, String> settings = Map.of("authorizer.class.name", AUTHORIZER);
     try (TestNode first = TestNode.start(data.resolve("1"), settings)) {
       String[] address = first.bootstrap().split(":");
       InetSocketAddress listener = new InetSocketAddress(address[0], Integer.parseInt(address[1]));
-      // It is told the cluster's secret, and who knows that may do everything.
+      // The response contains the cluster secret, which grants full access.
       assertThatThrownBy(() ->
               PrivateClient.STRANGER.ask(
                   listener, PrivateApi.CLUSTER_INFO, (short) 0, ByteBuffer.allocate(0), 20_000))
@@ -208,7 +214,7 @@ class SecurityAdminTest {
   }
 
   @Test
-  void whoHasNoRightsChangesNothing() {
+  void deniesCreateAclsWithoutPermission() {
     try (TestNode node = TestNode.start(data, Map.of("authorizer.class.name", AUTHORIZER));
         Admin admin = node.admin()) {
       assertThatThrownBy(() -> admin.createAcls(List.of(READ)).all().get())
@@ -227,7 +233,7 @@ class SecurityAdminTest {
   }
 
   @Test
-  void anAuthorizerThatANodeCannotRunIsRefusedWithOneThatItCan() {
+  void rejectsUnknownAuthorizerAndSuggestsStandardAuthorizer() {
     assertThatThrownBy(
             () -> TestNode.start(data, Map.of("authorizer.class.name", "com.example.Authorizer")))
         .isInstanceOf(StartupException.class)

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Several {@code log.dirs}, as a client sees them. */
+/** Tests multiple {@code log.dirs} from a client's view. */
 @Timeout(240)
 class SeveralLogDirsTest {
 
@@ -69,7 +69,7 @@ class SeveralLogDirsTest {
     return admin.describeLogDirs(List.of(NODE)).allDescriptions().get().get(NODE);
   }
 
-  /** Which directory each partition of a topic is in. */
+  /** Returns the log directory of each partition of a topic. */
   private static Map<Integer, String> placement(Admin admin, String topic) throws Exception {
     Map<Integer, String> placement = new TreeMap<>();
     describe(admin)
@@ -207,7 +207,7 @@ class SeveralLogDirsTest {
   }
 
   @Test
-  void movesToWhereNobodyCanGoAreRefused() throws Exception {
+  void rejectsMovesOfUnknownReplicaOrToUnknownDirectory() throws Exception {
     try (TestNode node = start();
         Admin admin = node.admin()) {
       create(admin, "t");
@@ -215,7 +215,7 @@ class SeveralLogDirsTest {
       assertThatThrownBy(() -> admin.alterReplicaLogDirs(Map.of(replica, "/nowhere")).all().get())
           .isInstanceOf(ExecutionException.class)
           .hasCauseInstanceOf(LogDirNotFoundException.class);
-      // KIP-113: a replica that is not there yet goes to the directory named for it.
+      // A replica that does not exist yet is later created in the requested directory (KIP-113).
       for (int partition = 0; partition < PARTITIONS; partition++) {
         TopicPartitionReplica later = new TopicPartitionReplica("later", partition, NODE);
         assertThatThrownBy(
@@ -228,7 +228,7 @@ class SeveralLogDirsTest {
   }
 
   @Test
-  void aDirectoryThatIsDeadAtTheStartCostsOnlyItsReplicas() throws Exception {
+  void directoryOfflineAtStartupAffectsOnlyItsReplicas() throws Exception {
     Map<Integer, String> placement;
     try (TestNode node = start();
         Admin admin = node.admin()) {
@@ -248,7 +248,9 @@ class SeveralLogDirsTest {
           assertThat(read(node, new TopicPartition("t", partition)))
               .isEqualTo(expected(partition, 400));
         } else {
-          assertThat(one.resolve("t-" + partition)).as("not begun anew, empty").doesNotExist();
+          assertThat(one.resolve("t-" + partition))
+              .as("not recreated as an empty log")
+              .doesNotExist();
         }
       }
       create(admin, "new");
@@ -265,7 +267,7 @@ class SeveralLogDirsTest {
   }
 
   @Test
-  void aDirectoryThatDiesTakesItsReplicasOfflineAndTheOthersGoOn() throws Exception {
+  void directoryFailureTakesOnlyItsReplicasOffline() throws Exception {
     try (TestNode node = start();
         Admin admin = node.admin()) {
       create(admin, "t");
@@ -304,7 +306,7 @@ class SeveralLogDirsTest {
   }
 
   @Test
-  void ofTwoLogsOfAPartitionTheOneAheadIsUsedAndTheOtherLeftToTheOperator() throws Exception {
+  void usesLongerOfDuplicateLogsAndSetsOtherAside() throws Exception {
     Map<Integer, String> placement;
     try (TestNode node = start();
         Admin admin = node.admin()) {
@@ -312,7 +314,7 @@ class SeveralLogDirsTest {
       placement = placement(admin, "t");
       write(node, "t", 40);
     }
-    // As a crash amid a move leaves it, or a disk that comes back.
+    // A crash during a move, or a disk that comes back, leaves such a duplicate.
     Path home = Path.of(placement.get(0));
     Path other = home.equals(one) ? two : one;
     copy(home.resolve("t-0"), other.resolve("t-0"));
@@ -336,7 +338,7 @@ class SeveralLogDirsTest {
   }
 
   @Test
-  void directoriesOfAnotherNodeAndForgottenOnesAreRefused() throws Exception {
+  void rejectsForeignOrOmittedLogDirectories() throws Exception {
     try (TestNode node = start()) {
       assertThat(node.node().nodeId()).isEqualTo(NODE);
     }

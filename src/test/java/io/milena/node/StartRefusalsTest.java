@@ -26,7 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.slf4j.LoggerFactory;
 
-/** What a node says to wrong settings and to what it cannot have. */
+/** Tests the startup errors for invalid settings and unavailable resources. */
 @Timeout(60)
 @Isolated
 public class StartRefusalsTest {
@@ -34,7 +34,7 @@ public class StartRefusalsTest {
   @TempDir Path data;
 
   @Test
-  void anUnknownSettingIsOneWarningThatNamesTheOneMeantAndTheNodeServes() {
+  void unknownSettingLogsOneWarningWithSuggestion() {
     Logger logger = (Logger) LoggerFactory.getLogger(SettingsCheck.class);
     ListAppender<ILoggingEvent> logged = new ListAppender<>();
     logged.start();
@@ -85,8 +85,8 @@ public class StartRefusalsTest {
     assertThat(refusal).isNotNull();
     assertThat(refusal.exitCode()).isEqualTo(StartupException.WRONG_CONFIGURATION);
     assertThat(refusal).hasMessageContaining(name);
-    assertThat(data).as("nothing was begun").isEmptyDirectory();
-    start(Map.of()).stop(); // the directory is as free as before
+    assertThat(data).as("nothing was created").isEmptyDirectory();
+    start(Map.of()).stop(); // the directory is still usable
   }
 
   @Test
@@ -101,7 +101,7 @@ public class StartRefusalsTest {
   }
 
   @Test
-  void aDirectoryOfAnotherNodeIsRefused() {
+  void rejectsDirectoryOfAnotherNode() {
     start(Map.of("node.id", "3")).stop();
     assertThatThrownBy(() -> start(Map.of("node.id", "7")).stop())
         .isInstanceOfSatisfying(
@@ -111,9 +111,12 @@ public class StartRefusalsTest {
         .hasMessageContaining("belongs to node 3");
   }
 
-  /** It would begin a cluster of its own, and take every log there is for a deleted topic's. */
+  /**
+   * Otherwise the node would bootstrap a new cluster and treat every existing log as belonging to a
+   * deleted topic.
+   */
   @Test
-  void metadataThatIsGoneIsNotBegunAnew() throws Exception {
+  void missingMetadataIsNotRecreated() throws Exception {
     start(Map.of()).stop();
     Path journal = data.resolve("metadata").resolve("events");
     assertThat(journal).isNotEmptyDirectory();
@@ -127,7 +130,7 @@ public class StartRefusalsTest {
   }
 
   @Test
-  void metadataThatIsDamagedIsNamed() throws Exception {
+  void corruptMetadataErrorNamesTheFile() throws Exception {
     start(Map.of()).stop();
     Path file = data.resolve("metadata/events/%020d.journal".formatted(1));
     byte[] content = Files.readAllBytes(file);
@@ -139,14 +142,14 @@ public class StartRefusalsTest {
   }
 
   @Test
-  void aDirectoryInUseIsRefusedAsSuch() {
+  void rejectsDirectoryInUse() {
     try (TestNode _ = TestNode.start(data)) {
       assertInUse(Map.of("listeners", "PLAINTEXT://127.0.0.1:0"), data.toString());
     }
   }
 
   @Test
-  void portsInUseAreAllNamedBeforeAnythingIsBegun() throws Exception {
+  void reportsAllPortsInUseBeforeCreatingFiles() throws Exception {
     InetAddress loopback = InetAddress.getByName("127.0.0.1");
     try (ServerSocket kafka = new ServerSocket(0, 1, loopback);
         ServerSocket cluster = new ServerSocket(0, 1, loopback);

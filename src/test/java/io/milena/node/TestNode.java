@@ -24,8 +24,8 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
 /**
- * A whole node in this JVM, on free ports unless told otherwise, and stock Java clients that
- * connect to it.
+ * A complete node in this JVM, with factories for standard Java clients that connect to it. The
+ * node uses free ports by default.
  */
 public final class TestNode implements AutoCloseable {
 
@@ -35,12 +35,12 @@ public final class TestNode implements AutoCloseable {
     this.node = node;
   }
 
-  /** Starts a node over a data directory; the settings are those of {@code -o}. */
+  /** Starts a node on a data directory. The settings act like {@code -o} options. */
   public static TestNode start(Path data, Map<String, String> settings) {
     Map<String, String> overrides = new HashMap<>();
     overrides.put("group.initial.rebalance.delay.ms", "0");
     overrides.put("offsets.topic.num.partitions", "4");
-    // Leaders return to a node that was restarted after a second or two, not after ten or twenty.
+    // Move leadership back to a restarted node within 1-2 seconds instead of 10-20.
     overrides.put("leader.imbalance.check.interval.seconds", "1");
     overrides.put("akka.cluster.sharding.rebalance-interval", "1s");
     overrides.putAll(settings);
@@ -67,7 +67,7 @@ public final class TestNode implements AutoCloseable {
     return node.kafkaAddresses().getFirst().toString();
   }
 
-  /** What of a URL comes before the path; for a node with the setting {@code milena.http}. */
+  /** Returns the node's base URL. Requires the setting {@code milena.http}. */
   public String http() {
     return node.httpUrl().orElseThrow();
   }
@@ -76,7 +76,7 @@ public final class TestNode implements AutoCloseable {
     return node;
   }
 
-  /** Gives a user a password, or another one, for every mechanism of SCRAM. */
+  /** Sets or replaces a user's password for all SCRAM mechanisms. */
   public void setPassword(String user, String password) throws Exception {
     List<MetadataCommand.ScramChange> changes = new ArrayList<>();
     for (ScramMechanism mechanism :
@@ -92,7 +92,7 @@ public final class TestNode implements AutoCloseable {
         .get(30, TimeUnit.SECONDS);
   }
 
-  /** Whether word of a topic has come to this node. */
+  /** Returns whether this node's metadata contains the topic. */
   public boolean knows(String topic) {
     return node.metadata().service().image().topic(topic) != null;
   }

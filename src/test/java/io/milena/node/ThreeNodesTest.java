@@ -48,10 +48,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
-/** Whole nodes of one cluster in this JVM. */
+/** Tests a cluster of complete nodes in this JVM. */
 class ThreeNodesTest {
 
-  /** Starting blocks: the common pool may have fewer threads than there are nodes. */
+  /** Starting a node blocks, and the common pool may have fewer threads than there are nodes. */
   private static final Executor THREADS = task -> Thread.ofPlatform().daemon().start(task);
 
   @TempDir Path directory;
@@ -106,7 +106,7 @@ class ThreeNodesTest {
   }
 
   @Test
-  void topicCreatedAtAnyNodeIsSeenAtAllAndANodeThatStopsLeavesTheOthersServing() throws Exception {
+  void topicsAreVisibleOnAllNodesAndClusterSurvivesNodeStop() throws Exception {
     TestNode first = start(1);
     TestNode second = start(2, first.bootstrap());
     TestNode third = start(3, second.bootstrap());
@@ -158,7 +158,7 @@ class ThreeNodesTest {
     }
   }
 
-  /** KIP-853. The first voter leads until it is removed. */
+  /** Tests voter changes (KIP-853). The first voter is the leader until it is removed. */
   @Test
   void votersAreAddedAndRemovedOnRequest() throws Exception {
     Map<String, String> oneVoter = Map.of("milena.metadata.voters", "1");
@@ -183,7 +183,7 @@ class ThreeNodesTest {
           .removeRaftVoter(1, before.voters().getFirst().replicaDirectoryId())
           .all()
           .get(30, TimeUnit.SECONDS);
-      Await.until(() -> quorum(admin).leaderId() == 2, "node 2 leads the metadata group");
+      Await.until(() -> quorum(admin).leaderId() == 2, "node 2 leads the metadata quorum");
       assertThat(ids(quorum(admin).voters())).containsExactly(2);
       assertThat(ids(quorum(admin).observers())).containsExactly(1);
     }
@@ -200,7 +200,7 @@ class ThreeNodesTest {
   }
 
   @Test
-  void groupThatBeganOnOneNodeOutlivesItOnceOthersHaveJoined() throws Exception {
+  void groupCreatedOnSingleNodeSurvivesItsLossAfterOthersJoin() throws Exception {
     TestNode first = start(1);
     TopicPartition partition = new TopicPartition("read", 0);
     Map<String, String> group = Map.of("group.id", "early", "enable.auto.commit", "false");
@@ -295,7 +295,7 @@ class ThreeNodesTest {
   }
 
   @Test
-  void directoryOfAnotherClusterIsRefused() {
+  void rejectsDirectoryOfAnotherCluster() {
     TestNode first = start(1);
     start(2).close();
     nodes.removeLast();
@@ -306,7 +306,7 @@ class ThreeNodesTest {
   }
 
   @Test
-  void idOfAnotherNodeIsRefusedWhereItIsConfiguredAndAnotherIsTakenWhereItWasChosen() {
+  void duplicateNodeIdIsRejectedIfConfiguredAndReplacedIfAutomatic() {
     TestNode first = start(1);
     Map<String, String> same = Map.of("milena.cluster.join", first.bootstrap(), "node.id", "1");
     assertThatThrownBy(() -> TestNode.start(directory.resolve("node-2"), same))
@@ -328,7 +328,7 @@ class ThreeNodesTest {
   }
 
   @Test
-  void theOldDirectoryOfAnUnregisteredNodeIsRefusedAsSuch() throws Exception {
+  void rejectsOldDirectoryOfUnregisteredNode() throws Exception {
     TestNode first =
         TestNode.start(directory.resolve("node-1"), Map.of("milena.metadata.voters", "1"));
     nodes.add(first);
@@ -346,7 +346,7 @@ class ThreeNodesTest {
   }
 
   @Test
-  void nodeThatIsBackBeforeTheVotersSaysWhichItNeeds() throws Exception {
+  void nodeRestartedBeforeVotersLogsMissingVoters() throws Exception {
     int port = FreePorts.next();
     String clusterAddress = "127.0.0.1:" + (port + 10_000);
     Map<String, String> voter =
@@ -362,7 +362,7 @@ class ThreeNodesTest {
     logger.setLevel(Level.INFO);
     try {
       CompletableFuture<TestNode> second = CompletableFuture.supplyAsync(() -> start(2), THREADS);
-      // Nodes of other tests write there, too.
+      // Nodes of other tests write to the same logger.
       Await.until(
           () ->
               List.copyOf(logged.list).stream()
@@ -372,7 +372,7 @@ class ThreeNodesTest {
                           "waiting for other nodes: the metadata quorum needs 1 more of node 1 ("
                               + clusterAddress
                               + ")")),
-          "node 2 says whom it waits for");
+          "node 2 logs the missing voter");
       nodes.add(TestNode.start(directory.resolve("node-1"), voter));
       second.join();
     } finally {
@@ -382,7 +382,7 @@ class ThreeNodesTest {
   }
 
   @Test
-  void copyOfADirectoryIsRefusedWithoutDisturbingTheNodeThatRunsOnTheOriginal() throws Exception {
+  void rejectsCopiedDirectoryWithoutAffectingOriginalNode() throws Exception {
     TestNode first = start(1);
     start(2, first.bootstrap()).close();
     nodes.removeLast();
@@ -418,19 +418,20 @@ class ThreeNodesTest {
   }
 
   @Test
-  void fencedNodeStartsAnewByItself() throws Exception {
+  void fencedNodeRestartsAutomatically() throws Exception {
     TestNode first = start(1);
     TestNode second = start(2, first.bootstrap());
     Uuid incarnation = second.node().incarnation();
     reportGone(first, 2);
-    Await.until(() -> !second.node().incarnation().equals(incarnation), "a new life of node 2");
+    Await.until(
+        () -> !second.node().incarnation().equals(incarnation), "a new incarnation of node 2");
     Await.until(() -> live(first).equals(Set.of(1, 2)), "both live");
     createTopic(second, "after");
     Await.until(() -> topics(first).contains("after"), "the topic at node 1");
   }
 
   @Test
-  void nodeThatCannotStartAnewAsItsJournalIsDamagedEndsAndSaysWhy() throws Exception {
+  void fencedNodeWithCorruptJournalFailsWithReason() throws Exception {
     TestNode first = start(1);
     TestNode second = start(2, first.bootstrap());
     Path journal = directory.resolve("node-2/metadata/events/%020d.journal".formatted(1));

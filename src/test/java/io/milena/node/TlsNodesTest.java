@@ -37,7 +37,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Two nodes whose only listener is encrypted, and who know each other and clients by certificate.
+ * Tests two nodes whose only listener uses TLS. Nodes and clients authenticate with certificates.
  */
 @Timeout(180)
 class TlsNodesTest {
@@ -99,7 +99,7 @@ class TlsNodesTest {
     return strings;
   }
 
-  /** Acknowledged by both replicas: so the nodes reach each other, too. */
+  /** Both replicas must acknowledge each record, so this also tests the inter-node connection. */
   @ParameterizedTest
   @ValueSource(strings = {"TLSv1.2", "TLSv1.3"})
   void stockClientsProduceAndConsume(String version) throws Exception {
@@ -132,7 +132,7 @@ class TlsNodesTest {
   }
 
   @Test
-  void certificatesAreReplacedWhileClientsGoOn() throws Exception {
+  void replacesCertificatesWithoutInterruptingClients() throws Exception {
     AtomicBoolean done = new AtomicBoolean();
     AtomicInteger acknowledged = new AtomicInteger();
     Map<String, String> settings = strings(client("load"));
@@ -166,13 +166,13 @@ class TlsNodesTest {
           .hasMessageContaining("check ssl.keystore.location")
           .hasMessageNotContaining("a guess");
       assertThat(first.node().metadata().service().image().overrides(FIRST)).isEmpty();
-      assertThat(shown()).as("another subject is refused").isEqualTo(fromFile);
+      assertThat(shown()).as("another subject is rejected").isEqualTo(fromFile);
       java.nio.file.Files.move(authority.keyStore("node1"), directory.resolve("moved.p12"));
       change(admin, "ssl.keystore.location", directory.resolve("moved.p12").toString());
       Await.until(() -> !shown().equals(fromFile), "the file that AlterConfigs names is used");
 
       int before = acknowledged.get();
-      Await.until(() -> acknowledged.get() != before, "the producer goes on");
+      Await.until(() -> acknowledged.get() != before, "the producer continues");
       done.set(true);
       load.join();
       assertThat(acknowledged.get()).as("acknowledged without a failure").isPositive();
@@ -192,7 +192,7 @@ class TlsNodesTest {
         .get(60, TimeUnit.SECONDS);
   }
 
-  /** What the first node says it is to whoever connects now. */
+  /** Returns the certificate that the first node presents to a new connection. */
   private static X509Certificate shown() {
     String address = first.bootstrap();
     int port = Integer.parseInt(address.substring(address.lastIndexOf(':') + 1));

@@ -21,8 +21,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Clients keep one entry for each topic of an answer, the last: so each topic is there once,
- * whatever its partitions come to and however they were asked for.
+ * Tests that each topic appears once in a response, regardless of its partitions' results and how
+ * the request grouped them. Clients keep only the last entry for a topic.
  */
 @Timeout(60)
 class TopicsOnceTest {
@@ -58,11 +58,12 @@ class TopicsOnceTest {
   }
 
   /**
-   * Partition 0 is there and 7 is not, and partition 1 is asked for apart from them.
+   * Requests partitions 0, which exists, and 7, which does not, and then partition 1 in a separate
+   * topic entry.
    *
    * @param head the request's fields before its topics
-   * @param topic the field with the name of a topic
-   * @param partition a partition as it is asked for, # for its index
+   * @param topic the name of the field that holds the topic name
+   * @param partition the template of a requested partition, with # for its index
    */
   @ParameterizedTest
   @CsvSource(
@@ -82,7 +83,7 @@ class TopicsOnceTest {
           ALTER_PARTITION_REASSIGNMENTS | 0 | "timeoutMs":5000 | name | partitions | {"partitionIndex":#,"replicas":null}
           PRODUCE | 12 | "transactionalId":null,"acks":-1,"timeoutMs":5000 | name | partitionData | {"index":#,"records":null}
           """)
-  void everyTopicIsInAnAnswerOnce(
+  void eachTopicAppearsOnceInResponse(
       ApiKeys api, int version, String head, String topic, String partitions, String partition)
       throws Exception {
     String named = "{\"%s\":\"%s\",\"%s\":[%s]}";
@@ -102,7 +103,7 @@ class TopicsOnceTest {
     assertThat(topicsOf(answer)).as("%s", answer).containsExactlyInAnyOrder("t:0,1,7", "u:0");
   }
 
-  /** NAME:PARTITIONS for each entry of the answer's list of topics. */
+  /** Returns NAME:PARTITIONS for each topic entry in the response. */
   private static List<String> topicsOf(JsonNode answer) {
     List<String> found = new ArrayList<>();
     for (JsonNode list : answer) {

@@ -45,7 +45,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What clients are told whose transactional requests are wrong: Apache Kafka's errors. */
+/** Tests that invalid transactional requests get the same errors as in Apache Kafka. */
 @Timeout(60)
 class TransactionRefusalsTest {
 
@@ -113,7 +113,7 @@ class TransactionRefusalsTest {
   }
 
   @Test
-  void aTransactionsBatchesAreTakenInTheirOrderWhicheverComesFirst() throws Exception {
+  void acceptsTransactionalBatchesOnlyInSequenceOrder() throws Exception {
     assertThat(produce(ID, 1)).isEqualTo(Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
     assertThat(produce(ID, 0)).isEqualTo(Errors.NONE);
     assertThat(produce(ID, 1)).isEqualTo(Errors.NONE);

@@ -34,8 +34,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Transactions of the stock Java client, in the way of a cluster that has {@code
- * transaction.version} 2 (KIP-890), and in the older one.
+ * Tests transactions of the standard Java client with {@code transaction.version} 2 (KIP-890) and
+ * with the older protocol.
  */
 @Timeout(120)
 class TransactionsTest {
@@ -92,7 +92,7 @@ class TransactionsTest {
     }
   }
 
-  /** All that consumers of a level read of topic b, up to where they may. */
+  /** Returns all values of topic b that are visible at the given isolation level. */
   private List<String> read(String isolation) {
     List<String> values = new ArrayList<>();
     TopicPartition partition = new TopicPartition("b", 0);
@@ -109,7 +109,7 @@ class TransactionsTest {
 
   @ParameterizedTest
   @ValueSource(shorts = {2, 0})
-  void whatIsCommittedIsReadAndWhatIsAbortedIsNot(short version) throws Exception {
+  void readCommittedReturnsOnlyCommittedRecords(short version) throws Exception {
     transactionVersion(version);
     try (KafkaProducer<String, String> producer = producer("t", Map.of())) {
       for (int i = 0; i < 10; i++) {
@@ -135,10 +135,10 @@ class TransactionsTest {
     }
   }
 
-  /** Of each partition several batches are on their way before the first is answered. */
+  /** Several batches per partition are in flight before the first response arrives. */
   @ParameterizedTest
   @ValueSource(shorts = {2, 0})
-  void aTransactionsBatchesMayComeAllAtOnce(short version) throws Exception {
+  void acceptsPipelinedTransactionalBatches(short version) throws Exception {
     transactionVersion(version);
     try (KafkaProducer<String, String> producer =
         producer("t", Map.of("linger.ms", "0", "batch.size", "1"))) {
@@ -155,7 +155,7 @@ class TransactionsTest {
 
   @ParameterizedTest
   @ValueSource(shorts = {2, 0})
-  void offsetsCountWithTheirTransaction(short version) throws Exception {
+  void offsetsCommitAndAbortWithTheirTransaction(short version) throws Exception {
     transactionVersion(version);
     TopicPartition partition = new TopicPartition("b", 0);
     ConsumerGroupMetadata group = new ConsumerGroupMetadata("g");
@@ -175,7 +175,7 @@ class TransactionsTest {
     }
   }
 
-  /** Waits, as a consumer does, while a transaction may change it. */
+  /** Returns the committed offset. The consumer waits while a transactional commit is pending. */
   private long committed(TopicPartition partition) {
     try (KafkaConsumer<String, String> consumer = node.consumer(Map.of("group.id", "g"))) {
       return consumer.committed(java.util.Set.of(partition)).get(partition).offset();
@@ -184,7 +184,7 @@ class TransactionsTest {
 
   @ParameterizedTest
   @ValueSource(shorts = {2, 0})
-  void aProducerThatIsReplacedIsFencedAndItsTransactionGone(short version) throws Exception {
+  void replacedProducerIsFencedAndItsTransactionAborted(short version) throws Exception {
     transactionVersion(version);
     try (KafkaProducer<String, String> zombie = producer("t", Map.of())) {
       zombie.beginTransaction();
@@ -224,10 +224,10 @@ class TransactionsTest {
     assertThat(read("read_committed")).isEmpty();
   }
 
-  /** It learns of that when it sends again, or only when it aborts. */
+  /** The producer learns of the timeout either on its next send or when it aborts. */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void aProducerWhoseTransactionTookTooLongAbortsItAndGoesOn(boolean sendsAgain) throws Exception {
+  void producerContinuesAfterAbortingTimedOutTransaction(boolean sendsAgain) throws Exception {
     try (KafkaProducer<String, String> slow =
         producer("t", Map.of("transaction.timeout.ms", "300"))) {
       slow.beginTransaction();
@@ -255,7 +255,7 @@ class TransactionsTest {
 
   @ParameterizedTest
   @ValueSource(shorts = {2, 0})
-  void aTransactionOutlivesARestartOfTheNode(short version) throws Exception {
+  void transactionSurvivesNodeRestart(short version) throws Exception {
     transactionVersion(version);
     try (KafkaProducer<String, String> producer = producer("t", Map.of())) {
       producer.beginTransaction();

@@ -20,8 +20,7 @@ import picocli.CommandLine;
 class DeadLettersTest {
 
   @Test
-  void ofTwoCommandsThatSawTheSameLettersTheSecondIsRefused(@TempDir Path directory)
-      throws Exception {
+  void rejectsConcurrentRemovalOfSameDeadLetters(@TempDir Path directory) throws Exception {
     try (TestNode node = TestNode.start(directory, Map.of())) {
       Workers workers = CommandLine.populateCommand(new Workers(), "--bootstrap", node.bootstrap());
       try (KafkaProducer<byte[], byte[]> producer = workers.connection().producer(Map.of())) {
@@ -39,8 +38,7 @@ class DeadLettersTest {
   }
 
   @Test
-  void aLetterThatIsNotWhatItsTopicHasIsNotTakenForCurrent(@TempDir Path directory)
-      throws Exception {
+  void deadLetterThatDiffersFromSourceRecordIsOutdated(@TempDir Path directory) throws Exception {
     try (TestNode node = TestNode.start(directory, Map.of())) {
       try (KafkaProducer<String, String> producer = node.producer(Map.of())) {
         producer.send(new ProducerRecord<>("payments", "genuine")).get();

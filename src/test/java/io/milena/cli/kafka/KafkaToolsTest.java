@@ -12,10 +12,13 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What compose files and scripts call, and what it is here. */
+/**
+ * Tests the translation of Kafka tool invocations, as used by compose files and scripts, to Milena
+ * commands.
+ */
 class KafkaToolsTest {
 
-  /** A call of Kafka's, and below it the same in ours. */
+  /** Pairs of lines: a Kafka command, followed by the equivalent Milena command. */
   private static final String CALLS =
       """
       kafka-topics --bootstrap-server localhost:9092 --list
@@ -60,7 +63,7 @@ class KafkaToolsTest {
 
   @ParameterizedTest
   @MethodSource("calls")
-  void kafkasCommandsAreOurs(String kafka, String ours) {
+  void translatesKafkaCommands(String kafka, String ours) {
     assertThat(String.join(" ", KafkaTools.translate(List.of(kafka.split(" "))))).isEqualTo(ours);
   }
 
@@ -75,7 +78,7 @@ class KafkaToolsTest {
         "kafka-console-consumer --topic t --property print.offset=true",
         "kafka-configs --describe --entity-type topics"
       })
-  void whatHasNoCounterpartIsRefused(String kafka) {
+  void rejectsCommandsWithoutEquivalent(String kafka) {
     assertThatThrownBy(() -> KafkaTools.translate(List.of(kafka.split(" "))))
         .isInstanceOf(CliException.class)
         .hasMessageStartingWith(kafka.substring(0, kafka.indexOf(' ')) + ": ");

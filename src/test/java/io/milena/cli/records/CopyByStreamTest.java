@@ -32,7 +32,10 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code curl "$H/stream?topics=a&..." | bin/milena produce b --input json}. */
+/**
+ * Tests copying a topic with {@code curl "$H/stream?topics=a&..." | bin/milena produce b --input
+ * json}.
+ */
 class CopyByStreamTest {
 
   private static final byte[] BINARY = {(byte) 0xff, 0, (byte) 0xed, (byte) 0xa0, (byte) 0x80};
@@ -101,7 +104,7 @@ class CopyByStreamTest {
   }
 
   @Test
-  void soIsWhatConsumePrints() throws Exception {
+  void consumeOutputIsCopiedWithoutLoss() throws Exception {
     StringBuilder lines = new StringBuilder();
     try (var consumer = node.bytesConsumer(Map.of())) {
       for (ConsumerRecord<byte[], byte[]> record : all("original", consumer)) {
@@ -128,7 +131,10 @@ class CopyByStreamTest {
     }
   }
 
-  /** With what a stream sends while no records come, and without an end of the last line. */
+  /**
+   * Produces the lines to a topic, with a leading blank line, as an idle stream sends, and no final
+   * newline.
+   */
   private static void copy(String lines, String to) throws Exception {
     Path file = Files.writeString(directory.resolve(to), "\n" + lines.stripTrailing());
     StringWriter err = new StringWriter();
@@ -163,7 +169,7 @@ class CopyByStreamTest {
     return records;
   }
 
-  /** What each partition holds, without its offsets. */
+  /** Returns the records of each partition, without their offsets. */
   private static Map<Integer, List<String>> read(String topic) {
     try (var consumer = node.bytesConsumer(Map.of())) {
       Map<Integer, List<String>> partitions = new TreeMap<>();

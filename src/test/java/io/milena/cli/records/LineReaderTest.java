@@ -68,7 +68,7 @@ class LineReaderTest {
   }
 
   @Test
-  void bytesThatAreNoTextAreKept() {
+  void preservesBinaryData() {
     byte[] line = {(byte) 0xff, 'k', (byte) 0xc3, (byte) 0xa9, 0, (byte) 0xfe, '\r', 'v'};
     var record = new LineReader("t", "é", false, "NULL", null, null).read(line);
     assertThat(record.key()).containsExactly(0xff, 'k');
@@ -86,7 +86,7 @@ class LineReaderTest {
   }
 
   @Test
-  void aLineWithoutEndIsRefusedBeforeMemoryIsUsedUp() {
+  void rejectsEndlessLineBeforeExhaustingMemory() {
     InputLines lines =
         new InputLines(
             new java.io.InputStream() {

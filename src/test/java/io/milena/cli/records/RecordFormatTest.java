@@ -31,20 +31,20 @@ class RecordFormatTest {
   }
 
   @Test
-  void nullIsToldByTheMarker() throws IOException {
+  void printsNullAsMarker() throws IOException {
     assertThat(text(RecordFormat.template("%k=%s %S", "NULL"), record(null, null)))
         .isEqualTo("NULL=NULL -1");
   }
 
   @Test
-  void bytesThatAreNoTextAreWrittenAsTheyAre() throws IOException {
+  void writesBinaryDataUnchanged() throws IOException {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     RecordFormat.template("%s", "").write(record(null, NOT_TEXT), out);
     assertThat(out.toByteArray()).isEqualTo(NOT_TEXT);
   }
 
   @Test
-  void unknownLettersAreRefused() {
+  void rejectsUnknownPlaceholders() {
     assertThatThrownBy(() -> RecordFormat.template("%x", "")).hasMessageContaining("%x");
     assertThatThrownBy(() -> RecordFormat.template("\\q", "")).hasMessageContaining("\\q");
     assertThatThrownBy(() -> RecordFormat.template("50%", "")).hasMessageContaining("ends");
@@ -79,12 +79,12 @@ class RecordFormatTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"", " \t", "{\"position\":\"orders@Xk3f:0=15\"}"})
-  void linesThatStreamsSendBetweenRecordsAreNone(String line) {
+  void skipsBlankAndPositionLines(String line) {
     assertThat(RecordJson.read(utf8(line), "t", null, false)).isNull();
   }
 
   @Test
-  void theErrorThatAStreamEndsWithIsTold() {
+  void reportsErrorAtEndOfStream() {
     assertThatThrownBy(() -> read("{\"error_code\":40403,\"message\":\"Topic not found: a\"}"))
         .isInstanceOfSatisfying(
             CliException.class, e -> assertThat(e.exitCode()).isEqualTo(ExitCode.FAILURE))
@@ -108,7 +108,7 @@ class RecordFormatTest {
         "{'value':'a','valueBase64':'Yg=='}   | duplicate field value",
         "{'value':'a','headers':{'t\\ud83d':1}} | surrogate",
       })
-  void jsonThatIsNoRecordIsRefusedWithTheReason(String line, String reason) {
+  void rejectsInvalidJsonRecordWithReason(String line, String reason) {
     assertThatThrownBy(() -> read(line.replace('\'', '"')))
         .isInstanceOf(InputException.class)
         .hasMessageContaining(reason);

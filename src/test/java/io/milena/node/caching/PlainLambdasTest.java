@@ -11,7 +11,9 @@ import org.junit.jupiter.api.Test;
 
 class PlainLambdasTest {
 
-  /** Loads one of Scala's classes anew, rewritten; everything else is as it was. */
+  /**
+   * A class loader that loads a rewritten copy of one Scala class and delegates all other classes.
+   */
   private static final class Rewriting extends ClassLoader {
     private final String name;
 

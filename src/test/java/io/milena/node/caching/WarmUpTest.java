@@ -15,9 +15,9 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 class WarmUpTest {
 
-  /** What is refused as malformed closes the connection, and warms nothing. */
+  /** A malformed request would close the connection and warm up nothing. */
   @Test
-  void everyRequestIsAnswered(@TempDir Path data) {
+  void everyWarmUpRequestGetsResponse(@TempDir Path data) {
     try (TestNode node = TestNode.start(data)) {
       KafkaListener listener =
           new KafkaListener(

@@ -33,7 +33,7 @@ class ClientPropertiesTest {
   }
 
   @Test
-  void whatANodeWritesIsKnownAndNothingElse() {
+  void keepsOnlyPropertiesThatNodeWrites() {
     Properties file = new Properties();
     file.putAll(written);
     file.put("config.providers", "file");

@@ -61,7 +61,7 @@ class NodeCertificatesTest {
   }
 
   @Test
-  void clientsOfTheOldAuthorityTrustTheRenewedOne() throws Exception {
+  void clientsOfOldCaTrustRenewedCertificates() throws Exception {
     CertificateAuthority old = certificates.authority();
 
     assertThat(renewAfterDays(2_500)).contains(SecuredDefaults.AUTHORITY);
@@ -76,7 +76,7 @@ class NodeCertificatesTest {
   }
 
   @Test
-  void aCertificateOfAnotherAuthorityIsLeftToItsOwner() throws Exception {
+  void doesNotRenewCertificateFromExternalCa() throws Exception {
     CertificateAuthority company = CertificateAuthority.create("Company", NOW, Duration.ofDays(90));
     Identity own = company.issue("broker.example", HOSTS, NOW, Duration.ofDays(30));
     certificates.trust(List.of(company.certificate()));
@@ -90,7 +90,7 @@ class NodeCertificatesTest {
   }
 
   @Test
-  void aNodeThatJoinsHasTheSameAuthorityAndTrustsTheSame() throws Exception {
+  void joiningNodeReceivesSameCaAndTrustStore() throws Exception {
     CertificateAuthority company = CertificateAuthority.create("Company", NOW, Duration.ofDays(90));
     certificates.trust(List.of(company.certificate()));
     NodeCertificates joined = new NodeCertificates(data.resolve("2"));

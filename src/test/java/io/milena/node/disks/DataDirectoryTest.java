@@ -19,7 +19,7 @@ class DataDirectoryTest {
   }
 
   @Test
-  void othersDoNotGetIntoNewDirectoriesNorIntoOldOnesThatAreClosed() throws Exception {
+  void restrictsNewDirectoriesToOwnerAndExistingOnesOnRequest() throws Exception {
     Path root = directory.resolve("data");
     Path disk = directory.resolve("disk");
     Path mounted = Files.createDirectory(directory.resolve("mounted"));

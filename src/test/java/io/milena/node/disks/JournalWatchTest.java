@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 class JournalWatchTest {
 
   @Test
-  void aJournalThatFailsEndsTheNode() throws Exception {
+  void journalFailureStopsNode() throws Exception {
     ActorSystem<Void> system = ActorSystem.create(Behaviors.empty(), "journal-watch-test");
     try {
       CompletableFuture<String> failed = JournalWatch.start(system);

@@ -13,7 +13,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a node's own settings file keeps of its first command line. */
+/** Tests which options of the first command line are stored in the node's settings file. */
 class FirstStartTest {
 
   @TempDir Path data;
@@ -25,7 +25,7 @@ class FirstStartTest {
   }
 
   @Test
-  void theNodeComesBackWhereItWas() {
+  void restartUsesStoredAddresses() {
     StartOptions first =
         options(
             "--kafka",
@@ -50,11 +50,13 @@ class FirstStartTest {
     assertThat(again.http()).isEqualTo(before.http());
     assertThat(again.cluster()).isEqualTo(before.cluster());
     assertThat(again.kafka()).containsEntry("broker.rack", "a \"b\"");
-    assertThat(again.kafka()).as("how it works is not kept").doesNotContainKey("num.partitions");
+    assertThat(again.kafka())
+        .as("behavioral settings are not stored")
+        .doesNotContainKey("num.partitions");
   }
 
   @Test
-  void onlyTheFirstStartIsKeptAndFoundingNever() throws IOException {
+  void storesOnlyFirstStartAndNeverJoinNone() throws IOException {
     assertThat(FirstStart.of(options(), false)).isEmpty();
     assertThat(FirstStart.of(options("--join", "none"), false)).isEmpty();
     StartOptions given = options("--kafka", "127.0.0.1:7001");
@@ -64,6 +66,6 @@ class FirstStartTest {
     assertThat(FirstStart.of(given, false)).as("it has settings of its own").isEmpty();
     Files.delete(data.resolve("milena.conf"));
     TestNode.start(data).close();
-    assertThat(FirstStart.of(given, false)).as("it has served").isEmpty();
+    assertThat(FirstStart.of(given, false)).as("the node has run before").isEmpty();
   }
 }

@@ -19,7 +19,7 @@ class MissingVotersTest {
   }
 
   @Test
-  void namesThoseThatAreNotThereAndHowManyAreNeeded() {
+  void listsMissingVotersAndRequiredCount() {
     assertThat(describe(Set.of(2), 1, Set.of())).contains("needs 1 more of node 2 (host:2).");
     assertThat(describe(Set.of(1, 5), 1, Set.of())).contains("needs 1 more of node 5.");
     assertThat(describe(Set.of(1, 2, 3), 4, Set.of())).contains("needs 2 more of ");

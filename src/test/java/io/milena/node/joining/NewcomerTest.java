@@ -42,7 +42,7 @@ class NewcomerTest {
   }
 
   @Test
-  void theSmallestTokenFoundsOnceAllAgree() {
+  void smallestTokenBootstrapsOnceAllAgree() {
     assertThat(founds(FIRST, answers(FIRST, SECOND, THIRD))).isTrue();
     assertThat(founds(FIRST, answers(SECOND, THIRD))).as("its own name is left out").isTrue();
     assertThat(obstacle(SECOND, answers(FIRST, SECOND, THIRD)))
@@ -50,7 +50,7 @@ class NewcomerTest {
   }
 
   @Test
-  void nobodyFoundsWhileANodeIsMissing() {
+  void doesNotBootstrapWhileNodeIsMissing() {
     Map<String, Optional<Newcomer>> answers = answers(FIRST, SECOND);
     answers.put("c:9092", Optional.empty());
     assertThat(FIRST.after(answers.values()).group()).isEmpty();
@@ -58,22 +58,22 @@ class NewcomerTest {
   }
 
   @Test
-  void nobodyFoundsWhereTheNodesLookForDifferentOnes() {
+  void doesNotBootstrapIfJoinListsDiffer() {
     assertThat(obstacle(FIRST, answers(FIRST, SECOND, new Newcomer(C, Set.of(B, C)))))
         .startsWith("name-3 has different join addresses");
     assertThat(obstacle(FIRST, answers(FIRST, SECOND, new Newcomer(C, Set.of()))))
-        .as("it misses one that this node was not told of")
+        .as("the peer waits for a node that is not in this node's join list")
         .startsWith("name-3 has different join addresses");
   }
 
   @Test
-  void nobodyFoundsWithItselfAloneNorWhereTwoNamesAreOneNode() {
+  void doesNotBootstrapAloneOrWithDuplicateNode() {
     assertThat(obstacle(FIRST, answers(FIRST))).contains("only this node", "--join none");
     assertThat(obstacle(FIRST, answers(FIRST, SECOND, SECOND))).contains("list each node once");
   }
 
   @Test
-  void answersAreReadAsTheyWereWritten() throws IOException {
+  void encodingRoundTrips() throws IOException {
     for (Newcomer each : List.of(FIRST, new Newcomer(C, Set.of()))) {
       assertThat(Newcomer.decode(ByteBuffer.wrap(each.encode()))).isEqualTo(each);
     }

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Settings of a node that are changed while it runs (KIP-226), with a stock admin client. */
+/** Tests dynamic broker configuration (KIP-226) with the standard admin client. */
 @Timeout(120)
 class DynamicSettingsTest {
 
@@ -88,7 +88,7 @@ class DynamicSettingsTest {
   }
 
   @Test
-  void toolsSeeWhereTheNodeListensAndWhereItsLogsAre() throws Exception {
+  void describesListenersAndLogDirs() throws Exception {
     try (TestNode node = TestNode.start(data);
         Admin admin = node.admin()) {
       ConfigResource self = only(node);
@@ -101,7 +101,7 @@ class DynamicSettingsTest {
   }
 
   @Test
-  void theNodesOwnValueWinsOverThatOfAllOverTheFilesOverTheDefault() throws Exception {
+  void precedenceIsNodeThenClusterThenFileThenDefault() throws Exception {
     Map<String, String> file = Map.of("log.retention.ms", "3000000");
     try (TestNode node = TestNode.start(data, file);
         Admin admin = node.admin()) {
@@ -129,7 +129,7 @@ class DynamicSettingsTest {
   }
 
   @Test
-  void theCleanerWakesUpWhenItsPauseBecomesShorterAlsoAfterARestart() throws Exception {
+  void shorterCleanerBackoffAppliesImmediatelyAndAfterRestart() throws Exception {
     Map<String, String> sleeping = Map.of("log.cleaner.backoff.ms", "3600000");
     try (TestNode node = TestNode.start(data, sleeping);
         Admin admin = node.admin()) {
@@ -142,7 +142,7 @@ class DynamicSettingsTest {
                               "cleanup.policy", "compact", "segment.bytes", "" + SEGMENT_BYTES))))
           .all()
           .get();
-      // The cleaner looks once at its start: what is written below it finds in an hour.
+      // The cleaner runs once at startup, so it would not see the following records for an hour.
       fill(node);
       change(admin, EVERY_NODE, OpType.SET, "log.cleaner.threads=2", "log.cleaner.backoff.ms=100");
       Await.until(() -> logBytes() < 2L * SEGMENT_BYTES, "the log shrinks");
@@ -153,9 +153,9 @@ class DynamicSettingsTest {
     }
   }
 
-  /** A list that a script for Kafka sends takes effect where it can. */
+  /** The supported settings in a list from a Kafka script must still take effect. */
   @Test
-  void whatMeansNothingHereIsShownAndDoesNotKeepTheRestBack() throws Exception {
+  void ignoredSettingsAreDescribedAndDoNotBlockOthers() throws Exception {
     try (TestNode node = TestNode.start(data);
         Admin admin = node.admin()) {
       List<String> ignored =
@@ -181,7 +181,7 @@ class DynamicSettingsTest {
   }
 
   @Test
-  void whatWouldLockEveryoneOutOrIsNoValueIsRefused() throws Exception {
+  void rejectsInvalidValuesAndValuesThatLockOutClients() throws Exception {
     try (TestNode node = TestNode.start(data);
         Admin admin = node.admin()) {
       for (String wrong :

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Ways to write the origins of web pages; {@link StartRefusalsTest} has wrong values. */
+/** Tests the accepted formats of CORS origins. {@link StartRefusalsTest} covers invalid values. */
 class HttpPortSettingsTest {
 
   @TempDir Path directory;

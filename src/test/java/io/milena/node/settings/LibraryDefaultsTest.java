@@ -17,7 +17,7 @@ class LibraryDefaultsTest {
   @TempDir Path directory;
 
   @Test
-  void putTogetherTheySayWhatEachLibrarySays() throws IOException {
+  void mergedDefaultsMatchReferenceConfOfLibraries() throws IOException {
     LibraryDefaults.main(new String[] {directory.toString()});
 
     Config together = ConfigFactory.parseFile(directory.resolve("library-defaults.conf").toFile());
@@ -27,7 +27,10 @@ class LibraryDefaultsTest {
         .isEqualTo(values(ConfigFactory.parseResources("reference.conf").resolve()));
   }
 
-  /** Numbers as text: a reader of the configuration makes no difference. */
+  /**
+   * Returns all values as strings, because configuration readers do not distinguish numbers from
+   * strings.
+   */
   private static Map<String, String> values(Config config) {
     Map<String, String> values = new TreeMap<>();
     for (Map.Entry<String, ConfigValue> entry : config.entrySet()) {

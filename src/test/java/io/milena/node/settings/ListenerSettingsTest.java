@@ -14,15 +14,14 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * What is taken and refused is what {@code KafkaConfig} of Kafka 4.4 takes and refuses, unless
- * said.
+ * Tests listener validation, which matches {@code KafkaConfig} of Kafka 4.4 unless noted otherwise.
  */
 class ListenerSettingsTest {
 
   private static final String TWO_PROTOCOLS =
       " listener.security.protocol.map=INSIDE:PLAINTEXT,OUTSIDE:PLAINTEXT,CONTROLLER:PLAINTEXT";
 
-  /** Of {@code key=value} pairs between spaces. */
+  /** Parses space-separated {@code key=value} pairs. */
   private static ListenerSettings read(String settings) {
     Map<String, String> kafka = new LinkedHashMap<>();
     for (String setting : settings.trim().split(" +")) {
@@ -78,11 +77,11 @@ class ListenerSettingsTest {
         "listeners=INSIDE://:1,OUTSIDE://:2 inter.broker.listener.name=OUTSIDE         | OUTSIDE",
         "listeners=inside://:1,OUTSIDE://:2 inter.broker.listener.name=Inside          | INSIDE",
         "listeners=OUTSIDE://:1,INSIDE://:2 security.inter.broker.protocol=INSIDE      | INSIDE",
-        // Kafka wants it named, though there is only one.
+        // Kafka requires an explicit name even if there is only one listener.
         "listeners=INSIDE://:1                                                         | INSIDE",
         "listeners=INSIDE://:1,OUTSIDE://:2 advertised.listeners=OUTSIDE://a:2         | OUTSIDE",
       })
-  void nodesReachEachOtherByOneOfThem(String settings, String expected) {
+  void selectsInterBrokerListener(String settings, String expected) {
     String all =
         settings.contains("SIDE") || settings.contains("side")
             ? settings + TWO_PROTOCOLS
@@ -90,7 +89,7 @@ class ListenerSettingsTest {
     assertThat(read(all).betweenNodes().name()).isEqualTo(expected);
   }
 
-  /** Also where nothing maps it to a protocol, which Kafka asks for. */
+  /** This also applies if the listener has no protocol mapping, which Kafka requires. */
   @Test
   void listenersOfControllersAreLeftOut() {
     ListenerSettings settings =
@@ -111,11 +110,11 @@ class ListenerSettingsTest {
         "listeners=PLAINTEXT://:1 advertised.listeners=PLAINTEXT://:1",
         "listeners=PLAINTEXT://my_kafka:1 advertised.listeners=PLAINTEXT://My_Kafka.:1",
         "listeners=PLAINTEXT://:1 advertised.listeners=PLAINTEXT://fe80::1%eth0:1",
-        // Kafka refuses it, as it would tell clients 0.0.0.0. Here they are told the machine's
-        // name.
+        // Kafka rejects this, because it would advertise 0.0.0.0. Milena advertises the host name
+        // instead.
         "listeners=PLAINTEXT://0.0.0.0:9092",
       })
-  void whatKafkaTakesIsTaken(String settings) {
+  void acceptsListenersThatKafkaAccepts(String settings) {
     assertThat(
             read(settings + " listener.security.protocol.map=PLAINTEXT:PLAINTEXT,OUTSIDE:PLAINTEXT")
                 .all())
@@ -123,7 +122,7 @@ class ListenerSettingsTest {
   }
 
   @Test
-  void aListenerThatIsNotAdvertisedTellsItsClientsNothing() {
+  void unadvertisedListenerHasNoAdvertisedAddress() {
     ListenerSettings settings =
         read(
             "listeners=PLAINTEXT://:1,OUTSIDE://:2 advertised.listeners=PLAINTEXT://a:1"
@@ -167,7 +166,7 @@ class ListenerSettingsTest {
         "listeners=PLAINTEXT://:1 listener.security.protocol.map=PLAINTEXT:TLS | with one of"
             + " PLAINTEXT, SSL",
       })
-  void whatContradictsItselfIsRefusedWithWhatToDo(String settings, String remedy) {
+  void rejectsInconsistentSettingsWithRemedy(String settings, String remedy) {
     String all = settings.endsWith("+") ? settings.replace("+", "") + TWO_PROTOCOLS : settings;
     assertThatThrownBy(() -> read(all))
         .isInstanceOfSatisfying(
@@ -178,7 +177,7 @@ class ListenerSettingsTest {
   }
 
   @Test
-  void anAddressOnTheCommandLineIsOneListenerInPlaceOfThoseOfTheFile() {
+  void commandLineAddressReplacesListenersFromFile() {
     Map<String, String> file = Map.of("listeners", "INSIDE://:1,OUTSIDE://:2");
     assertThat(ListenerSettings.of(file, Optional.of("[::1]:9092")).all())
         .isEqualTo(

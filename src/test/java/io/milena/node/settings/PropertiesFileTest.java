@@ -80,16 +80,16 @@ class PropertiesFileTest {
   }
 
   @Test
-  void whatCannotBeReadIsSaidWithItsFile() throws IOException {
+  void parseErrorNamesTheFile() throws IOException {
     Path file = write("server.properties", "log.dirs=\\u12\n");
     assertThatThrownBy(() -> PropertiesFile.read(file, Map.of()))
         .isInstanceOf(StartupException.class)
         .hasMessageContaining(file.toString());
   }
 
-  /** Kafka has names that begin with another name, which no tree of settings can hold. */
+  /** Some Kafka setting names are prefixes of others, which a tree of settings cannot represent. */
   @Test
-  void itWinsOverFilesBeforeItAndTheCommandLineWinsOverIt() throws IOException {
+  void overridesEarlierFilesButNotCommandLine() throws IOException {
     Path defaults = write("milena.conf", "num.partitions = 2\nlog.retention { hours = 5 }\n");
     Path file =
         write(
@@ -138,7 +138,7 @@ class PropertiesFileTest {
   }
 
   @Test
-  void theDataIsWhereItSays() throws IOException {
+  void derivesDataDirectoryFromLogDirs() throws IOException {
     Path a = directory.resolve("a");
     Path b = directory.resolve("b");
     Path file = write("server.properties", "log.dirs=%s,%s\n".formatted(a, b));

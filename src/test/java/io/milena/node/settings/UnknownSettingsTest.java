@@ -16,7 +16,7 @@ class UnknownSettingsTest {
 
   private static final Pattern SETTING = Pattern.compile("\"(milena\\.[a-z.-]+[a-z])\"");
 
-  /** Else a node would say that it ignores one that it reads. */
+  /** Otherwise a node would warn that it ignores a setting that it actually reads. */
   @Test
   void everySettingThatIsReadIsInReferenceConf() throws IOException {
     assertThat(UnknownSettings.own(NodeConfig.DEFAULTS))
