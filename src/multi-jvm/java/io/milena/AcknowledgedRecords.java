@@ -24,17 +24,17 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
 /**
- * Load with a memory: a producer that numbers its records and remembers, for each partition, the
- * offset under which each was acknowledged; and the check that all of them are read again, once, in
- * order, at those offsets.
+ * A load generator that numbers its records and remembers the partition and offset at which each
+ * was acknowledged. It can verify that all of them are read back exactly once, in order, at those
+ * offsets.
  */
 public final class AcknowledgedRecords implements AutoCloseable {
 
   /**
-   * How fast, and how much.
+   * The rate and record size of the load.
    *
-   * @param recordsPerSecond over all partitions
-   * @param padding characters that a record has besides its number
+   * @param recordsPerSecond the total rate over all partitions
+   * @param padding the number of characters that a record has in addition to its number
    */
   public record Pace(int recordsPerSecond, int padding) {}
 
@@ -54,11 +54,11 @@ public final class AcknowledgedRecords implements AutoCloseable {
   private final List<Exception> failures = Collections.synchronizedList(new ArrayList<>());
   private final List<Acknowledged> acknowledged = new ArrayList<>();
 
-  /** What was acknowledged in one partition. Guarded by itself. */
+  /** The acknowledged records of one partition. Guarded by its own monitor. */
   private static final class Acknowledged {
     final TreeMap<Long, Long> numbers = new TreeMap<>();
 
-    /** Numbers of records whose offset nobody remembered when they were sent once more. */
+    /** The numbers of records that were acknowledged without an offset after a retry. */
     final Set<Long> somewhere = new HashSet<>();
 
     final List<String> violations = new ArrayList<>();
@@ -66,9 +66,10 @@ public final class AcknowledgedRecords implements AutoCloseable {
     long longestGapNanos;
 
     /**
-     * Acknowledgements may overtake each other where leaders change; what they say must not.
+     * Records an acknowledgement. Acknowledgements may arrive out of order during a leader change,
+     * but their offsets must follow the order of the record numbers.
      *
-     * @param offset -1 for one that is in the log, but nobody remembers where
+     * @param offset the record's offset, or -1 if it is in the log at an unknown offset
      */
     synchronized void add(long offset, long number) {
       if (offset < 0) {
@@ -157,7 +158,7 @@ public final class AcknowledgedRecords implements AutoCloseable {
     producer.flush();
   }
 
-  /** The number of a record that a load has written. */
+  /** Returns the number of the generated record with the given value. */
   public static long numberOf(String value) {
     return Long.parseLong(value.substring(0, value.indexOf('-')));
   }
@@ -166,7 +167,7 @@ public final class AcknowledgedRecords implements AutoCloseable {
     return acknowledgedCount.get();
   }
 
-  /** Waits until so many more records have been acknowledged. */
+  /** Waits until {@code count} more records have been acknowledged. */
   public void awaitAnother(long count) {
     long target = acknowledgedCount.get() + count;
     long deadline = System.nanoTime() + PATIENCE.toNanos();
@@ -184,7 +185,7 @@ public final class AcknowledgedRecords implements AutoCloseable {
     }
   }
 
-  /** Waits until so many more records have been acknowledged in each partition. */
+  /** Waits until {@code count} more records have been acknowledged in each partition. */
   public void awaitAnotherInEach(long count) {
     List<Long> targets = new ArrayList<>();
     for (int partition = 0; partition < partitions; partition++) {
@@ -207,7 +208,7 @@ public final class AcknowledgedRecords implements AutoCloseable {
     }
   }
 
-  /** Numbers of the records that were acknowledged in a partition, by offset. */
+  /** Returns the numbers of the acknowledged records of a partition, by offset. */
   public Map<Long, Long> acknowledgedIn(int partition) {
     Acknowledged one = acknowledged.get(partition);
     synchronized (one) {
@@ -215,7 +216,7 @@ public final class AcknowledgedRecords implements AutoCloseable {
     }
   }
 
-  /** From now on gaps are measured; one that is under way counts from its beginning. */
+  /** Resets the longest gap. A gap that is in progress is measured from its start. */
   public void measureGaps() {
     for (Acknowledged partition : acknowledged) {
       synchronized (partition) {
@@ -224,7 +225,7 @@ public final class AcknowledgedRecords implements AutoCloseable {
     }
   }
 
-  /** The longest time between two acknowledgements in one partition. */
+  /** Returns the longest time between two acknowledgements in one partition. */
   public Duration longestGap() {
     long longest = 0;
     for (Acknowledged partition : acknowledged) {
@@ -235,7 +236,7 @@ public final class AcknowledgedRecords implements AutoCloseable {
     return Duration.ofNanos(longest);
   }
 
-  /** How often the client had to send a batch again, which the application does not see. */
+  /** Returns the number of the producer's internal retries, which the application does not see. */
   public long retries() {
     return producer.metrics().values().stream()
         .filter(metric -> metric.metricName().name().equals("record-retry-total"))
@@ -256,25 +257,25 @@ public final class AcknowledgedRecords implements AutoCloseable {
     producer.close();
   }
 
-  /** Ends without waiting for anything: the test has failed already. */
+  /** Stops without waiting for acknowledgements, for use after the test has failed. */
   public void abandon() {
     stopped.set(true);
     producer.close(Duration.ZERO);
   }
 
   /**
-   * Reads everything and compares: nothing acknowledged is missing, moved, doubled or out of order.
+   * Reads the topic and asserts that no acknowledged record is lost, moved, duplicated or
+   * reordered.
    */
   public void verify() {
     BrokenPromise.assertNone(topic, violations(List.of()));
   }
 
   /**
-   * Reads everything and compares with what was acknowledged, and with what others have read
-   * before.
+   * Reads the topic and compares it with the acknowledged records and with an earlier read.
    *
-   * @param earlier what another reader has seen, by partition; or none
-   * @return what is wrong, in words
+   * @param earlier the records that another reader has seen, by partition; may be empty
+   * @return a description of each violation
    */
   public List<String> violations(List<SeenRecords> earlier) {
     List<String> violations = new ArrayList<>();
@@ -293,7 +294,7 @@ public final class AcknowledgedRecords implements AutoCloseable {
     return violations;
   }
 
-  /** What is wrong with one partition: reads it and compares with what was acknowledged. */
+  /** Reads one partition, compares it with the acknowledged records and returns the violations. */
   public List<String> violationsIn(int partition) {
     return violationsIn(partition, readAll(partition));
   }

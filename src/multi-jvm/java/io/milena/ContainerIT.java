@@ -15,16 +15,16 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What the image runs, with the jar that Maven has built, in a tree laid out like the image's: as
- * root on Linux, where no container engine is needed.
+ * Runs the container image's scripts with the jar built by Maven, in a directory tree with the
+ * image's layout. It requires root on Linux, but no container engine.
  */
 @Timeout(300)
 class ContainerIT {
 
   /**
-   * As Testcontainers does it with apache/kafka: the command waits for a script, which says where
-   * clients reach the node and goes on with the image's own; a line of the log says that it serves.
-   * Then what health checks and init containers of compose files call.
+   * Starts the node as Testcontainers starts apache/kafka: the command waits for a script that sets
+   * the advertised listeners and runs the image's start script, and a log line signals readiness.
+   * It then runs the commands that health checks and init containers in Compose files use.
    */
   private static final String TESTCONTAINERS =
       """
@@ -66,7 +66,7 @@ class ContainerIT {
   }
 
   @Test
-  void itIsStartedAndAskedAsKafkasImageIs() throws Exception {
+  void supportsStartupAndToolsOfKafkaImage() throws Exception {
     String trial = rehearse("true");
     assumeTrue(trial.startsWith("exit code 0"), "no tree like the image's can be made: " + trial);
 

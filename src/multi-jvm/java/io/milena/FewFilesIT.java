@@ -24,7 +24,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A node that may have fewer files open than it has partitions, or clients that want in. */
+/**
+ * Tests a node whose open file limit is lower than its number of partitions or connecting clients.
+ */
 @Timeout(300)
 class FewFilesIT {
 
@@ -45,7 +47,7 @@ class FewFilesIT {
   }
 
   @Test
-  void everyPartitionTakesRecordsAndHasThemAfterAKill() throws Exception {
+  void everyPartitionAcceptsRecordsAndRetainsThemAfterKill() throws Exception {
     try (NodeProcess node = start();
         Admin admin = Admin.create(Map.of("bootstrap.servers", node.bootstrap()))) {
       admin.createTopics(List.of(new NewTopic("many", PARTITIONS, (short) 1))).all().get();
@@ -59,7 +61,7 @@ class FewFilesIT {
   }
 
   @Test
-  void connectionsLeaveFilesToEverythingElse() throws Exception {
+  void connectionsDoNotExhaustFileDescriptors() throws Exception {
     try (NodeProcess node = start();
         Admin admin = Admin.create(Map.of("bootstrap.servers", node.bootstrap()))) {
       admin.createTopics(List.of(new NewTopic("first", 1, (short) 1))).all().get();
@@ -70,9 +72,9 @@ class FewFilesIT {
         for (int i = 0; i < FILES_MAX; i++) {
           Socket socket = new Socket();
           sockets.add(socket);
-          socket.connect(new InetSocketAddress(host, port)); // The backlog takes those too many.
+          socket.connect(new InetSocketAddress(host, port)); // The backlog holds the excess.
         }
-        // The client that is there already goes on, and so do the journal and new logs.
+        // The connected client still works, as do the journal and new logs.
         for (int i = 0; i < 20; i++) {
           admin.createTopics(List.of(new NewTopic("more-" + i, 20, (short) 1))).all().get();
         }

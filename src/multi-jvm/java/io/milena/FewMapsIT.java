@@ -21,9 +21,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A node that gets no more memory maps: of address space it may have no more than it has. */
+/**
+ * Tests a node that cannot create memory maps because its address space is limited to its current
+ * size.
+ */
 @Timeout(180)
-@Tag("whole-list") // The JVM itself may lack the memory for a thread, and then waits for ever.
+@Tag("whole-list") // The JVM itself may lack the memory for a thread, and then hangs.
 class FewMapsIT {
 
   private static final int RECORD_BYTES = 1_000;
@@ -33,7 +36,7 @@ class FewMapsIT {
   @TempDir Path data;
 
   @Test
-  void oldRecordsAreReadAndNewOnesTaken() throws Exception {
+  void servesOldRecordsAndAcceptsNewOnes() throws Exception {
     try (NodeProcess node = NodeProcess.start(data)) {
       Map<String, Object> client = Map.of("bootstrap.servers", node.bootstrap());
       try (Admin admin = Admin.create(client)) {

@@ -5,9 +5,9 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 
 /**
- * Ports that stay free for a node while it is down between two lives: its Kafka port, and the port
- * for the other nodes 10,000 above it. Both are below those that the system gives to outgoing
- * connections, any of which could take one otherwise.
+ * Allocates ports that stay free while a node restarts: its Kafka port, and its inter-node port,
+ * which is 10,000 higher. Both are below the ephemeral port range, so that outgoing connections
+ * cannot take them.
  */
 public final class FreePorts {
 
@@ -15,14 +15,14 @@ public final class FreePorts {
   private static final int COUNT = 10_000;
   private static final int TO_CLUSTER_PORT = 10_000;
 
-  /** Several builds may run on one machine: each looks from somewhere else on. */
+  /**
+   * Depends on the process ID, so that concurrent builds on one machine start at different ports.
+   */
   private static int next = (int) (ProcessHandle.current().pid() * 37 % COUNT);
 
   private FreePorts() {}
 
-  /**
-   * A Kafka port of the loopback interface that is free now and that this JVM has not given out.
-   */
+  /** Returns a free Kafka port on the loopback interface that this JVM has not allocated before. */
   public static synchronized int next() throws IOException {
     for (int i = 0; i < COUNT; i++) {
       int port = FIRST + next;
@@ -33,7 +33,7 @@ public final class FreePorts {
         cluster.bind(new InetSocketAddress("127.0.0.1", port + TO_CLUSTER_PORT));
         return port;
       } catch (IOException taken) {
-        // The next one, then.
+        // Try the next port.
       }
     }
     throw new IOException("no free port from " + FIRST + " on");

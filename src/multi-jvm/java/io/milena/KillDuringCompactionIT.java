@@ -33,8 +33,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A node that is killed with SIGKILL while it compacts, again and again, keeps the newest value of
- * every key: what is read is compared with a model of what was acknowledged.
+ * Verifies that a node retains the latest value of every key when it is repeatedly killed with
+ * SIGKILL during compaction. The log is compared with a model of the acknowledged records.
  */
 @Timeout(240)
 class KillDuringCompactionIT {
@@ -53,7 +53,7 @@ class KillDuringCompactionIT {
     long seed = Seeds.single();
     Random random = new Random(seed);
     Map<String, String> model = new HashMap<>();
-    // Slow, so that one write is mostly enough to meet a compaction at work.
+    // Throttle compaction, so that one write is usually enough to catch it in progress.
     try (NodeProcess node =
         NodeProcess.start(
             data, "log.cleaner.backoff.ms=20", "log.cleaner.io.max.bytes.per.second=4000000")) {
@@ -64,7 +64,9 @@ class KillDuringCompactionIT {
           write(node, random, life + "-" + tries, model);
           compacting = pauseDuringCompaction(node, random);
         }
-        assertThat(compacting).as("a compaction at work, life %d, seed %d", life, seed).isTrue();
+        assertThat(compacting)
+            .as("compaction in progress, incarnation %d, seed %d", life, seed)
+            .isTrue();
         node.kill();
         node.start();
         BrokenPromise.assertNone(
@@ -118,8 +120,8 @@ class KillDuringCompactionIT {
   }
 
   /**
-   * Stops the node at some moment of a compaction. False if none was at work at that moment: the
-   * node runs on, and more has to be written for the next one.
+   * Pauses the node at a random point of a compaction. Returns false if no compaction was in
+   * progress; the node then keeps running, and the caller must write more to trigger the next one.
    */
   private boolean pauseDuringCompaction(NodeProcess node, Random random) throws Exception {
     long deadline = System.nanoTime() + COMPACTION_WAIT.toNanos();
@@ -138,7 +140,7 @@ class KillDuringCompactionIT {
     return false;
   }
 
-  /** Files that a compaction is writing or swapping in. */
+  /** Returns the number of files that a compaction is writing or swapping in. */
   private long compactionFiles() throws IOException {
     try (Stream<Path> files = Files.list(data.resolve("partitions").resolve(PARTITION + ""))) {
       return files

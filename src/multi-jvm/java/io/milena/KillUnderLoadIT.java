@@ -23,7 +23,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * A node that is killed with SIGKILL under load, again and again, has everything it acknowledged.
+ * Verifies that a node loses no acknowledged record when it is repeatedly killed with SIGKILL under
+ * load.
  */
 @Timeout(300)
 class KillUnderLoadIT {
@@ -32,9 +33,12 @@ class KillUnderLoadIT {
 
   @TempDir Path data;
 
-  /** Checkpoint files go by name: what they say of a deleted topic must not reach its namesake. */
+  /**
+   * Checkpoints are keyed by topic name, so those of a deleted topic must not apply to a new topic
+   * with the same name.
+   */
   @Test
-  void aTopicThatWasRecreatedKeepsItsRecordsOverAKill() throws Exception {
+  void recreatedTopicRetainsItsRecordsAfterKill() throws Exception {
     TopicPartition partition = new TopicPartition("again", 0);
     try (NodeProcess node = NodeProcess.start(data)) {
       Map<String, Object> bootstrap = Map.of("bootstrap.servers", node.bootstrap());
@@ -78,7 +82,7 @@ class KillUnderLoadIT {
 
   @ParameterizedTest(name = "durability={0} compression={1}")
   @CsvSource({"replicated, none", "fsync, lz4"})
-  void nothingAcknowledgedIsLostDoubledOrReordered(String durability, String compression)
+  void nothingAcknowledgedIsLostDuplicatedOrReordered(String durability, String compression)
       throws Exception {
     try (NodeProcess node = NodeProcess.start(data)) {
       try (Admin admin =

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code bin/milena start --nodes 3} with the jar that Maven has built. */
+/** Tests {@code bin/milena start --nodes 3} with the jar built by Maven. */
 @Timeout(360)
 class LocalClusterIT {
 
@@ -45,7 +45,7 @@ class LocalClusterIT {
 
   @Tag("whole-list")
   @Test
-  void aNodeIsKilledAndStartedAgainAndAllAreStoppedTogetherAndStartedElsewhere() throws Exception {
+  void restartsKilledNodeThenStopsClusterAndRestartsItOnOtherPorts() throws Exception {
     int port = firstOfFreePorts();
     assertThat(
             milena("start", "--nodes", "3", "--data", data(), "--kafka", address(port), "--daemon"))
@@ -71,7 +71,7 @@ class LocalClusterIT {
 
     milena("stop", "--data", data());
     assertThat(nodes).noneMatch(LocalClusterIT::runs);
-    // A logger that is made before NodeLogging is set up has everything logged.
+    // A logger that is created before NodeLogging is set up would enable all log levels.
     assertThat(Path.of(data(), "node-1", "logs", "milena.log"))
         .content()
         .contains("ready")
@@ -140,7 +140,7 @@ class LocalClusterIT {
     return "127.0.0.1:" + port;
   }
 
-  /** The nodes of a cluster have consecutive ports. */
+  /** Returns the first of several consecutive free ports, one for each node. */
   private static int firstOfFreePorts() throws IOException {
     int first = FreePorts.next();
     for (int last = first; last < first + NODES - 1; ) {
@@ -153,7 +153,7 @@ class LocalClusterIT {
     return first;
   }
 
-  /** The process of a node, if it runs. */
+  /** Returns the process of a node, if it is running. */
   private Optional<ProcessHandle> node(int number) throws IOException {
     Path pid = Path.of(data(), "node-" + number, "milena.pid");
     return Files.exists(pid)
@@ -166,12 +166,14 @@ class LocalClusterIT {
     Await.until(() -> !runs(node), "the end of process " + node.pid());
   }
 
-  /** A process that has ended may stay in the system's list for a while, without a command. */
+  /**
+   * Returns whether the process is running. An exited process may stay listed, without a command.
+   */
   private static boolean runs(ProcessHandle node) {
     return node.isAlive() && node.info().command().isPresent();
   }
 
-  /** Runs the command, which must succeed; returns what it printed. */
+  /** Runs the command, asserts that it succeeds and returns its output. */
   private String milena(String... arguments) throws Exception {
     List<String> command = new ArrayList<>(List.of("bin/milena"));
     command.addAll(List.of(arguments));
@@ -179,7 +181,7 @@ class LocalClusterIT {
     Path errors = directory.resolve("errors");
     ProcessBuilder builder =
         new ProcessBuilder(command).redirectOutput(output.toFile()).redirectError(errors.toFile());
-    // Start-up caches would take longer to make than they save here.
+    // Startup caches would take longer to build than they save here.
     builder
         .environment()
         .putAll(

@@ -13,14 +13,14 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.utils.Utils;
 
 /**
- * How tests run the JVM of a node. They start a hundred that live for seconds: with an archive of
- * their classes, and without the optimising compiler, a start takes a quarter of the CPU.
+ * The JVM options of nodes in tests. Tests start about a hundred short-lived nodes; with a class
+ * data archive and without the optimizing compiler, a start takes a quarter of the CPU time.
  */
 public final class NodeJvm {
   private static final Path TARGET = Path.of("target").toAbsolutePath();
   private static final Path ARCHIVE = TARGET.resolve("test-nodes.jsa");
 
-  /** {@code -Pfaults} sets 4: its figures are of nodes as people run them. */
+  /** {@code -Pfaults} sets this to 4, so that it measures nodes as they run in production. */
   private static final String COMPILER =
       "-XX:TieredStopAtLevel=" + Integer.getInteger("milena.nodes.compiler", 1);
 
@@ -28,14 +28,16 @@ public final class NodeJvm {
 
   private NodeJvm() {}
 
-  /** What was built, as {@code bin/milena} runs it. */
+  /** Returns the class path of the build output, as {@code bin/milena} uses it. */
   static String classPath() throws IOException {
     try (var jars = Files.newDirectoryStream(TARGET, "milena-*.jar")) {
       return jars.iterator().next() + File.pathSeparator + TARGET.resolve("lib/*");
     }
   }
 
-  /** For that class path. The first call runs a node to make the archive. */
+  /**
+   * Returns the JVM flags for {@link #classPath}. The first call runs a node to create the archive.
+   */
   public static synchronized List<String> flags() throws IOException {
     if (!isArchived) {
       archive();

@@ -11,24 +11,26 @@ import java.util.Properties;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A real node process, started from what was built ({@link NodeJvm}), that tests kill, pause and
- * start again.
+ * A real node process, started from the build output ({@link NodeJvm}), that tests can kill, pause
+ * and restart.
  */
 public final class NodeProcess implements AutoCloseable {
 
   private static final Duration START_TIMEOUT = Duration.ofSeconds(120);
 
   /**
-   * Where a node runs.
+   * The network location of a node.
    *
-   * @param host the address it listens on
-   * @param port of its Kafka listener
-   * @param entry what to run its command with, such as {@code ip netns exec NAME}; must replace
-   *     itself by the node, for the pid to be the node's
+   * @param host the address that it listens on
+   * @param port the port of its Kafka listener
+   * @param entry a command prefix, such as {@code ip netns exec NAME}; it must exec the node, so
+   *     that the PID is the node's
    */
   public record Place(String host, int port, List<String> entry) {
 
-    /** On the loopback interface, at a port that stays its own over restarts. */
+    /**
+     * Returns a location on the loopback interface, with a port that stays free across restarts.
+     */
     public static Place onLoopback() throws IOException {
       return new Place("127.0.0.1", FreePorts.next(), List.of());
     }
@@ -41,9 +43,9 @@ public final class NodeProcess implements AutoCloseable {
   private Process process;
 
   /**
-   * A node that is not started yet.
+   * Creates a node without starting it.
    *
-   * @param output the file that gets what it prints
+   * @param output the file that receives the node's output
    */
   public NodeProcess(Path data, Place place, Path output, List<String> settings) {
     this.data = data;
@@ -61,8 +63,8 @@ public final class NodeProcess implements AutoCloseable {
   }
 
   /**
-   * Starts a node over a data directory, on a port that stays its own over restarts, and waits
-   * until it serves.
+   * Starts a node with the given data directory, on a port that stays free across restarts, and
+   * waits until it is ready.
    */
   public static NodeProcess start(Path data, String... settings) throws Exception {
     NodeProcess node =
@@ -71,18 +73,18 @@ public final class NodeProcess implements AutoCloseable {
     return node;
   }
 
-  /** Adds KEY=VALUE to its settings, from its next start on. */
+  /** Adds a KEY=VALUE setting, which takes effect at the next start. */
   public void setting(String setting) {
     settings.add(setting);
   }
 
-  /** Starts the process (again) and waits until it serves. */
+  /** Starts or restarts the process and waits until it is ready. */
   public void start() throws Exception {
     launch();
     awaitReady();
   }
 
-  /** Starts the process (again), without waiting. */
+  /** Starts or restarts the process without waiting. */
   public void launch() throws IOException {
     launch(NodeJvm.flags());
   }
@@ -118,7 +120,7 @@ public final class NodeProcess implements AutoCloseable {
             .start();
   }
 
-  /** Waits until the process that was launched serves. */
+  /** Waits until the launched process is ready. */
   public void awaitReady() throws Exception {
     long deadline = System.nanoTime() + START_TIMEOUT.toNanos();
     while (!isReady()) {
@@ -147,7 +149,7 @@ public final class NodeProcess implements AutoCloseable {
     return properties;
   }
 
-  /** HOST:PORT of its HTTP port, which may be another after each start. */
+  /** Returns the HOST:PORT of the HTTP listener, which may change with each start. */
   public String http() throws IOException {
     return readyProperties().getProperty("http");
   }
@@ -164,23 +166,23 @@ public final class NodeProcess implements AutoCloseable {
     return process.pid();
   }
 
-  /** kill -9, and waits until the process is gone. */
+  /** Sends SIGKILL and waits for the process to exit. */
   public void kill() throws InterruptedException {
     process.destroyForcibly();
     process.waitFor();
   }
 
-  /** Whether the process runs; one that is paused does. */
+  /** Returns whether the process is running. A paused process counts as running. */
   public boolean isRunning() {
     return process != null && process.isAlive();
   }
 
-  /** SIGSTOP: the process stands still, and its connections stay open. */
+  /** Suspends the process with SIGSTOP. Its connections stay open. */
   public void pause() throws Exception {
     signal(process, "STOP");
   }
 
-  /** SIGCONT: it goes on as if nothing had been. */
+  /** Resumes the process with SIGCONT. */
   public void resume() throws Exception {
     signal(process, "CONT");
   }
@@ -194,18 +196,18 @@ public final class NodeProcess implements AutoCloseable {
     }
   }
 
-  /** SIGTERM, without waiting. */
+  /** Sends SIGTERM without waiting. */
   public void signalTermination() {
     process.destroy();
   }
 
-  /** SIGTERM, and waits until the process is gone; returns its exit code. */
+  /** Sends SIGTERM, waits for the process to exit and returns its exit code. */
   public int terminate() throws InterruptedException {
     process.destroy();
     return process.waitFor();
   }
 
-  /** What the node has printed in all its lives. */
+  /** Returns the output of all incarnations of the node. */
   public String output() throws IOException {
     return new String(Files.readAllBytes(output), StandardCharsets.UTF_8);
   }

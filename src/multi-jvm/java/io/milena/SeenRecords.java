@@ -6,12 +6,12 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What one reader has seen of one partition, into which one idempotent producer wrote numbered
- * records; and what is wrong with it. Safe for threads.
+ * The records that one reader has seen in one partition, and the violations found in them. The
+ * records must be numbered and written by a single idempotent producer. This class is thread-safe.
  */
 public final class SeenRecords {
 
-  /** Enough to understand what happened; a log that is broken all through would fill the report. */
+  /** Limits the size of the report if the whole log is broken. */
   private static final int VIOLATIONS_MAX = 20;
 
   private final String reader;
@@ -22,13 +22,13 @@ public final class SeenRecords {
   private long highWatermark = -1;
 
   /**
-   * @param reader who reads which partition, for messages
+   * @param reader a description of the reader and partition, for messages
    */
   public SeenRecords(String reader) {
     this.reader = reader;
   }
 
-  /** The reader was given a record. */
+  /** Notes a record that the reader received. */
   public synchronized void see(long offset, long number) {
     if (nextOffset >= 0 && offset != nextOffset) {
       violation("%s: offset %d after %d", reader, offset, nextOffset - 1);
@@ -46,7 +46,7 @@ public final class SeenRecords {
     }
   }
 
-  /** The reader was told a high watermark. */
+  /** Notes a high watermark that the reader received. */
   public synchronized void seeHighWatermark(long offset) {
     if (offset < highWatermark) {
       violation("%s: high watermark %d after %d", reader, offset, highWatermark);
@@ -54,23 +54,23 @@ public final class SeenRecords {
     highWatermark = Math.max(highWatermark, offset);
   }
 
-  /** Something happened to the reader that must not. */
+  /** Adds a violation that the reader encountered. */
   public synchronized void violation(String format, Object... arguments) {
     if (violations.size() < VIOLATIONS_MAX) {
       violations.add(format.formatted(arguments));
     }
   }
 
-  /** How many records were seen. */
+  /** Returns the number of records seen. */
   public synchronized int count() {
     return numbers.size();
   }
 
   /**
-   * Everything that is wrong: with what was seen, and with it beside what should be there.
+   * Returns all violations: those within the seen records, and differences from the expected ones.
    *
-   * @param expected numbers by offset, all of which must have been seen
-   * @param who knows of them, for messages
+   * @param expected record numbers by offset, all of which must have been seen
+   * @param who the source of the expected records, for messages
    */
   public synchronized List<String> violations(Map<Long, Long> expected, String who) {
     List<String> all = new ArrayList<>(violations);
@@ -86,7 +86,7 @@ public final class SeenRecords {
     return all;
   }
 
-  /** Numbers by offset. */
+  /** Returns the record numbers by offset. */
   public synchronized Map<Long, Long> numbers() {
     return new TreeMap<>(numbers);
   }

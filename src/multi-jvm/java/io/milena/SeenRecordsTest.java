@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** The checker finds what it is there to find. */
+/** Verifies that {@link SeenRecords} detects each kind of violation. */
 class SeenRecordsTest {
 
   private static final Map<Long, Long> ACKNOWLEDGED = Map.of(0L, 10L, 1L, 11L, 2L, 12L);
@@ -19,7 +19,7 @@ class SeenRecordsTest {
   }
 
   @Test
-  void soundLogHasNoViolation() {
+  void validLogHasNoViolation() {
     see(10, 11, 12, 15);
     seen.seeHighWatermark(3);
     seen.seeHighWatermark(3);
@@ -44,7 +44,7 @@ class SeenRecordsTest {
   }
 
   @Test
-  void doubledRecordIsFound() {
+  void duplicateRecordIsFound() {
     see(10, 11, 12, 12);
     assertThat(seen.violations(ACKNOWLEDGED, "acknowledged"))
         .containsExactly(
@@ -60,7 +60,7 @@ class SeenRecordsTest {
   }
 
   @Test
-  void offsetsThatJumpOrReturnAreFound() {
+  void offsetGapsAndRegressionsAreFound() {
     seen.see(0, 10);
     seen.see(2, 11);
     seen.see(1, 12);

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A node whose heap does not hold all the partitions that somebody wants. */
+/** Tests a node whose heap is too small for all requested partitions. */
 @Timeout(300)
 class SmallHeapIT {
 
@@ -45,7 +45,7 @@ class SmallHeapIT {
   }
 
   @Test
-  void whatDoesNotFitIsRefusedAndEverythingElseGoesOn() throws Exception {
+  void rejectsPartitionsBeyondHeapCapacityAndKeepsServing() throws Exception {
     try (NodeProcess node = node("32m")) {
       node.start();
       try (Admin admin = Admin.create(Map.of("bootstrap.servers", node.bootstrap()))) {
@@ -70,9 +70,9 @@ class SmallHeapIT {
     }
   }
 
-  /** Clients can make as many as they like, and each stays for days. */
+  /** Clients can create any number of groups, and each is retained for days. */
   @Test
-  void groupsThatDoNotFitAreRefusedAndTheOthersGoOn() throws Exception {
+  void rejectsGroupsBeyondHeapCapacityAndServesExistingOnes() throws Exception {
     try (NodeProcess node = node("40m")) {
       node.start();
       try (Admin admin = Admin.create(Map.of("bootstrap.servers", node.bootstrap()))) {
@@ -110,7 +110,7 @@ class SmallHeapIT {
   }
 
   @Test
-  void aHeapWithoutRoomForAPartitionIsNamedAtTheStart() throws Exception {
+  void reportsAtStartupThatHeapIsTooSmallForAnyPartition() throws Exception {
     try (NodeProcess node = node("20m")) {
       assertThatThrownBy(node::start).hasMessageContaining("too small for a node");
     }
@@ -120,7 +120,9 @@ class SmallHeapIT {
     admin.createTopics(List.of(new NewTopic(topic, partitions, (short) 1))).all().get();
   }
 
-  /** By a group, whose offsets need partitions of their own. */
+  /**
+   * Produces a value and reads with a consumer group, whose offsets need partitions of their own.
+   */
   private static List<String> sendAndRead(NodeProcess node, String value) throws Exception {
     try (KafkaProducer<String, String> producer =
             new KafkaProducer<>(

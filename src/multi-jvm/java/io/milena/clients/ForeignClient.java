@@ -10,13 +10,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
-/** A command that a test runs, with its whole output; what is not installed skips the test. */
+/**
+ * Runs an external client command and captures its output. The test is skipped if the client is not
+ * installed.
+ */
 final class ForeignClient {
 
-  /** Where the scripts of the clients lie; tests run in the project's directory. */
+  /** The directory of the client scripts. Tests run in the project directory. */
   static final Path SCRIPTS = Path.of("src/multi-jvm/clients").toAbsolutePath();
 
-  /** Where {@code mvn verify -Pclients} installs. */
+  /** The directory into which {@code mvn verify -Pclients} installs the clients. */
   static final Path INSTALLED = Path.of("target/clients").toAbsolutePath();
 
   static final String JAVA = Path.of(System.getProperty("java.home"), "bin", "java").toString();
@@ -25,7 +28,7 @@ final class ForeignClient {
 
   private ForeignClient() {}
 
-  /** Skips the test where the command ends with another status than 0, or does not exist. */
+  /** Skips the test if the command does not exist or exits with a nonzero status. */
   static void assumeInstalled(String whatToInstall, String... command) throws Exception {
     boolean installed;
     try {
@@ -36,13 +39,16 @@ final class ForeignClient {
     assumeTrue(installed, "not installed, so not tried: " + whatToInstall);
   }
 
-  /** What {@code clients/install} has put under a name; skips the test where it has not. */
+  /**
+   * Returns the path that {@code clients/install} created for a name, or skips the test if it is
+   * missing.
+   */
   static Path installed(String name) {
     assumeTrue(Files.exists(INSTALLED.resolve(name)), "mvn verify -Pclients installs " + name);
     return INSTALLED.resolve(name);
   }
 
-  /** Runs the command to its end, which must be status 0, and returns what it printed. */
+  /** Runs the command, asserts that it exits with status 0 and returns its output. */
   static String run(Map<String, String> environment, String input, String... command)
       throws Exception {
     Path output = Files.createTempFile("milena-client", ".txt");

@@ -31,16 +31,18 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * kcat, KafkaJS and the two Python clients: topics and their settings, every compression the client
- * has, groups with a second member that comes and goes, commits, seeks, offsets by time. What they
- * wrote is read again by the Java client.
+ * Tests kcat, KafkaJS and the two Python clients: topics and their configuration, every supported
+ * compression codec, groups with a second member that joins and leaves, commits, seeks and offset
+ * lookup by time. The Java client reads back what they wrote.
  */
 @Timeout(240)
 class ForeignClientsIT {
 
   static final Path KAFKAJS = Path.of("target/kafkajs/node_modules").toAbsolutePath();
 
-  /** Debian's Python and not another first on the path: it has Debian's packages. */
+  /**
+   * Debian's Python, which has Debian's packages, unlike others that may come first on the path.
+   */
   private static final String PYTHON = "/usr/bin/python3";
 
   @TempDir static Path data;
@@ -80,7 +82,7 @@ class ForeignClientsIT {
     ForeignClient.run(PYTHON, ForeignClient.SCRIPTS.resolve(script).toString(), node.bootstrap());
   }
 
-  /** They speak the protocol from before {@code transaction.version} 2. */
+  /** These clients use the protocol that predates {@code transaction.version} 2. */
   @Test
   void transactionsOfKafkaJs() throws Exception {
     runKafkaJs("transactions.js");
@@ -191,7 +193,10 @@ class ForeignClientsIT {
             "key zstd h=zstd");
   }
 
-  /** The numbers i of the records k(i)=v(i) with the header h=i; anything else is a tombstone. */
+  /**
+   * Returns the numbers i of the records k(i)=v(i) with header h=i. All other records are
+   * tombstones.
+   */
   private static Set<Integer> numbersIn(String topic) {
     Properties properties = new Properties();
     properties.put("bootstrap.servers", node.bootstrap());

@@ -33,13 +33,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The HTTP port as people use it: curl, wget, wrk, a client of the REST Proxy, and a browser. */
+/** Tests the HTTP port with common tools: curl, wget, wrk, a REST Proxy client and a browser. */
 @Timeout(240)
 class HttpToolsIT {
 
   private static final String V2 = "Content-Type: application/vnd.kafka.json.v2+json";
 
-  /** Of the large segment, which is served whole. */
+  /** The size of the large segment, which is downloaded in full. */
   private static final int SEGMENT_BYTES = 200_000_000;
 
   private static final CountDownLatch LOADED = new CountDownLatch(1);
@@ -109,7 +109,7 @@ class HttpToolsIT {
     Matcher cluster =
         Pattern.compile("\"cluster_id\":\"([^\"]+)\"").matcher(curl(url + "/v3/clusters"));
     assertThat(cluster.find()).isTrue();
-    // A body that does not say its length: records and receipts go side by side.
+    // With a chunked body, records and receipts are streamed concurrently.
     String receipts =
         ForeignClient.run(
             Map.of(),
@@ -135,7 +135,7 @@ class HttpToolsIT {
         .hasSize(3);
   }
 
-  /** A segment of some hundred megabytes, which is complete. */
+  /** Returns a sealed segment of a few hundred megabytes. */
   private static Path largeSegment() throws Exception {
     create("large", Map.of("segment.bytes", Integer.toString(SEGMENT_BYTES)));
     byte[] value = new byte[950_000];
@@ -182,7 +182,8 @@ class HttpToolsIT {
     assertThat(curl("--etag-compare", tag, "-o", target, "-w", "%{http_code}", source))
         .isEqualTo("304");
 
-    // The date of a file is told once its second is over: by now, but for a very fast machine.
+    // Last-Modified is sent only once that second has passed, which it has except on a very fast
+    // machine.
     while (!curl("-I", source).contains("Last-Modified")) {
       Thread.onSpinWait();
     }
@@ -236,7 +237,7 @@ class HttpToolsIT {
     return "http://127.0.0.1:" + pages.getAddress().getPort();
   }
 
-  /** The page, a part of it that is held back, and what releases that. */
+  /** Serves the test page, a resource that is held back, and the request that releases it. */
   private static void page(HttpExchange exchange) throws IOException {
     try (exchange) {
       switch (exchange.getRequestURI().getPath()) {

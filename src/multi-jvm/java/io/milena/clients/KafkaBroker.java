@@ -10,15 +10,16 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.utils.Utils;
 
-/** Apache Kafka as one process, broker and controller, to compare answers with. */
+/** Apache Kafka as a combined broker and controller process, used to compare responses. */
 final class KafkaBroker implements AutoCloseable {
 
   private final Process process;
 
   /**
-   * Starts it, without waiting until it serves; skips the test where it is not installed.
+   * Starts Kafka without waiting until it is ready, or skips the test if it is not installed.
    *
-   * @param settings with one listener, named after its protocol; that of the controller is added
+   * @param settings the broker settings, with one listener named after its protocol; the controller
+   *     listener is added
    */
   KafkaBroker(Path directory, Map<String, String> settings) throws Exception {
     String controller = "127.0.0.1:" + FreePorts.next();

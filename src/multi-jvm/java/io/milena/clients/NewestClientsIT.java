@@ -22,9 +22,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * The first steps with the newest release of each client, and with Kafka's own tools: connect, list
- * all topics, produce, consume in groups by name and by pattern, administer. {@code mvn verify
- * -Pclients} installs them; without that they are skipped.
+ * Smoke tests with the latest release of each client and with Kafka's own tools: connecting,
+ * listing topics, producing, consuming in groups by name and by pattern, and administration. The
+ * tests are skipped unless {@code mvn verify -Pclients} has installed the clients.
  */
 @Timeout(240)
 class NewestClientsIT {
@@ -104,10 +104,11 @@ class NewestClientsIT {
   }
 
   /**
-   * Kafka's tools as its shell scripts start them.
+   * Runs Kafka's tools as its shell scripts do.
    *
-   * @param arguments without {@code --bootstrap-server}; # is the node's address
-   * @param expected in what it prints
+   * @param arguments the arguments without {@code --bootstrap-server}; # stands for the node's
+   *     address
+   * @param expected text that the output must contain
    */
   @ParameterizedTest
   @CsvSource(

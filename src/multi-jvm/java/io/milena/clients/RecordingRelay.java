@@ -27,14 +27,10 @@ import org.apache.kafka.common.requests.FetchMetadata;
 import org.apache.kafka.common.requests.RequestHeader;
 
 /**
- * Stands between a client and a broker that advertises the relay's port, and writes down what the
- * one asks and the other answers, for {@code RecordedClientsTest}:
- *
- * <pre>
- * RecordingRelay PORT BROKER_PORT FILE DESCRIPTION COMMAND...
- * </pre>
- *
- * runs the client's command and ends with it. Repeated questions that change nothing are left out.
+ * A proxy between a client and a broker that advertises the proxy's port. It records requests and
+ * responses for {@code RecordedClientsTest}. Usage: {@code RecordingRelay PORT BROKER_PORT FILE
+ * DESCRIPTION COMMAND...}. It runs the client command and exits when the command does. Repeated
+ * requests that change no state are omitted.
  */
 public final class RecordingRelay {
 
@@ -153,7 +149,7 @@ public final class RecordingRelay {
     Files.writeString(file, text);
   }
 
-  /** Whether it changes something, or its like was not sent before. */
+  /** Returns whether the request changes state or is the first of its kind. */
   private boolean isNews(Pending request) {
     ByteBuffer bytes = ByteBuffer.wrap(request.frame);
     short version = RequestHeader.parse(bytes).apiVersion();
@@ -170,7 +166,7 @@ public final class RecordingRelay {
   private static boolean changesNothing(ApiMessage request) {
     return switch (ApiKeys.forId(request.apiKey())) {
       case API_VERSIONS, METADATA, HEARTBEAT, FIND_COORDINATOR -> true;
-      // Within a session each one is of an epoch of its own.
+      // Within a session, each fetch has its own epoch.
       case FETCH ->
           ((FetchRequestData) request).sessionEpoch() == FetchMetadata.FINAL_EPOCH
               && ((FetchRequestData) request).sessionId() == FetchMetadata.INVALID_SESSION_ID;
@@ -179,8 +175,8 @@ public final class RecordingRelay {
   }
 
   /**
-   * A request without its values, but for types: which fields are there, which lists are null or
-   * empty.
+   * Returns the shape of a request, without its values except for types: which fields are present,
+   * and which lists are null or empty.
    */
   private static String form(JsonNode node) {
     if (node.isArray()) {

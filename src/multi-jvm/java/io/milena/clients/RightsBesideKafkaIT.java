@@ -55,9 +55,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Every request of {@link NeededRights} goes to a node and to Apache Kafka, in its oldest and
- * newest version, from users who have all that it needs, who lack a right, and who may only
- * describe in its place. Both refuse the same, and leave the same out.
+ * Sends every request of {@link NeededRights} to a node and to Apache Kafka, in its oldest and
+ * newest version. The users have all required permissions, lack one, or have only DESCRIBE in its
+ * place. Both servers must deny the same requests and omit the same resources.
  */
 @Timeout(300)
 class RightsBesideKafkaIT {
@@ -65,7 +65,7 @@ class RightsBesideKafkaIT {
   private static final String ADMINISTRATOR = "admin";
   private static final String PASSWORD = "secret";
 
-  /** The rights of each user, whose name is the index. */
+  /** The permissions of each user. A user's name is its index. */
   private static final List<Set<String>> USERS =
       NeededRights.all().stream().flatMap(row -> askers(row).stream()).distinct().toList();
 
@@ -126,14 +126,14 @@ class RightsBesideKafkaIT {
     Stream.of(kafka, milena, node, broker).forEach(each -> Utils.closeQuietly(each, "a side"));
   }
 
-  /** Without the APIs that ask for no right. */
+  /** Returns the APIs that require at least one permission. */
   static Stream<NeededRights> rows() {
     return NeededRights.all().stream().filter(row -> !row.needed().isEmpty());
   }
 
   @ParameterizedTest
   @MethodSource("rows")
-  void bothRefuseTheSame(NeededRights row) throws Exception {
+  void bothDenyTheSameRequests(NeededRights row) throws Exception {
     ApiVersion served = milena.served.apiKeys().find(row.api().id);
     List<Integer> versions =
         row.versions(Math.max(served.minVersion(), row.api().oldestVersion()), served.maxVersion());
@@ -155,7 +155,7 @@ class RightsBesideKafkaIT {
     }
   }
 
-  /** One of the two, with the users' rights and a transactional id. */
+  /** One of the two servers, set up with the users' ACLs and a transactional ID. */
   private static final class Side implements AutoCloseable {
     private final int port;
     private final Admin admin;
@@ -206,7 +206,10 @@ class RightsBesideKafkaIT {
       }
     }
 
-    /** Whatever was deleted is there again. Kafka's broker learns of it a little later. */
+    /**
+     * Recreates the topic and group if they were deleted. Kafka's broker sees them after a short
+     * delay.
+     */
     void createTopicAndGroup() throws Exception {
       try {
         topicId = admin.createTopics(List.of(new NewTopic(NAME, 1, (short) 1))).topicId(NAME).get();

@@ -21,12 +21,12 @@ import org.junit.jupiter.params.provider.FieldSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Clients in Python, JavaScript, C and Go log in to a secured node by each mechanism; {@code
- * SaslTest} has the Java client.
+ * Verifies that Python, JavaScript, C and Go clients authenticate to a secured node with each
+ * mechanism. {@code SaslTest} covers the Java client.
  *
- * <p>The programs in {@code clients/logins} take BOOTSTRAP TRUSTED MECHANISM USER RIGHT WRONG, of
- * which the last two are passwords or tokens. Their status is 0 when they could produce with the
- * right one, and could not with the wrong one.
+ * <p>The programs in {@code clients/logins} take BOOTSTRAP TRUSTED MECHANISM USER RIGHT WRONG,
+ * where the last two are passwords or tokens. They exit with 0 if they can produce with the right
+ * one and cannot with the wrong one.
  */
 @Timeout(240)
 class SaslClientsIT {
@@ -96,7 +96,10 @@ class SaslClientsIT {
         LOGINS.resolve("kafkajs.js").toString());
   }
 
-  /** Not SCRAM: before 2.6.1 its nonce is wrong, which Kafka refuses, too (CVE-2024-56128). */
+  /**
+   * Excludes SCRAM: before 2.6.1, librdkafka sends a wrong nonce, which Kafka also rejects
+   * (CVE-2024-56128).
+   */
   @ParameterizedTest
   @ValueSource(strings = {"PLAIN", "OAUTHBEARER"})
   void librdkafkaOfTheSystem(String mechanism) throws Exception {
@@ -109,7 +112,7 @@ class SaslClientsIT {
     logIn(mechanism, Map.of(), compiledWith(ForeignClient.installed("librdkafka")));
   }
 
-  /** The program in C, with the librdkafka that is installed under a prefix. */
+  /** Compiles the C program against the librdkafka installed under the given prefix. */
   private static String compiledWith(Path prefix) throws Exception {
     assumeTrue(
         Files.isDirectory(prefix.resolve("include/librdkafka")), "no package librdkafka-dev");

@@ -35,10 +35,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Stock clients of the schema registry. Each registers, writes and reads by itself, and prints
- * {@code record TOPIC VALUE [HEADER]} in Base64. The node has to find these valid, decode them, and
- * make the same bytes of that JSON. {@code mvn verify -Pclients} installs them; without that they
- * are skipped.
+ * Tests unmodified Schema Registry clients. Each registers schemas, produces and consumes, and
+ * prints {@code record TOPIC VALUE [HEADER]} in Base64. The node must validate and decode these
+ * records, and encode the resulting JSON to the same bytes. The tests are skipped unless {@code mvn
+ * verify -Pclients} has installed the clients.
  */
 @Timeout(240)
 class SchemaClientsIT {

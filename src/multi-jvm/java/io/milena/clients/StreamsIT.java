@@ -48,9 +48,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Kafka Streams, at least and exactly once, in a process of its own with the class path of its own
- * release, as it needs the very kafka-clients it came with. {@code clients/NamedOrders.java} and
- * the example {@code word-count} are the applications.
+ * Tests Kafka Streams with at-least-once and exactly-once processing. It runs in a separate process
+ * with the class path of its own release, because it requires the matching kafka-clients. The
+ * applications are {@code clients/NamedOrders.java} and the {@code word-count} example.
  */
 @Timeout(240)
 class StreamsIT {
@@ -60,19 +60,19 @@ class StreamsIT {
   private static final int LINES = 2_000;
   private static final int OUTPUT_TAIL_CHARS = 5_000;
 
-  /** The id of NamedOrders, and its user. */
+  /** The application ID and user name of NamedOrders. */
   private static final String APPLICATION = "named-orders";
 
   private static final String PASSWORD = "secret";
 
   @TempDir Path directory;
 
-  /** Of the test itself. */
+  /** The client settings of the test itself. */
   private ClientAccess access;
 
-  /** In a secured cluster, with no more rights than docs/security.md says that it needs. */
+  /** Runs in a secured cluster, with only the permissions that docs/security.md lists. */
   @Test
-  void countsAndJoinsGoOnAfterARestartOfApplicationAndNode() throws Exception {
+  void countsAndJoinsResumeAfterRestartOfApplicationAndNode() throws Exception {
     assumeTrue(Files.isDirectory(LIBRARIES), "mvn verify copies Kafka Streams to " + LIBRARIES);
     try (NodeProcess node =
         NodeProcess.start(
@@ -112,7 +112,7 @@ class StreamsIT {
     }
   }
 
-  /** Counted at least once, some lines would count twice after each kill. */
+  /** With at-least-once processing, some lines would be counted twice after each kill. */
   @Test
   void exactlyOnceCountsAreExactWhereApplicationAndNodeAreKilled() throws Exception {
     assumeTrue(Files.isDirectory(LIBRARIES), "mvn verify copies Kafka Streams to " + LIBRARIES);

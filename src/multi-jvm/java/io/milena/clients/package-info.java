@@ -1,3 +1,3 @@
-/** Clients that nobody here wrote, unmodified, against a real node process. */
+/** Tests of unmodified third-party clients against a real node process. */
 @org.jspecify.annotations.NullMarked
 package io.milena.clients;

@@ -25,7 +25,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.stream.Collectors;
 
-/** examples/database-to-search on ports of its own, with a secured node. */
+/** Runs examples/database-to-search on dedicated ports, with a secured node. */
 final class Chain implements AutoCloseable {
 
   private static final String SERVICES = "examples/database-to-search/services ";
@@ -91,7 +91,7 @@ final class Chain implements AutoCloseable {
     milena(0, "connect grant %s --data %s".formatted(files, first().path()));
   }
 
-  /** Starts all but workers. */
+  /** Starts everything except the workers. */
   void start() throws Exception {
     node.launch();
     try (ExecutorService beside = Executors.newVirtualThreadPerTaskExecutor()) {
@@ -106,7 +106,7 @@ final class Chain implements AutoCloseable {
     return new WorkerDirectory(directory.resolve("first"));
   }
 
-  /** Starts one that is missed sooner than usual; its id. */
+  /** Starts a worker whose failure is detected sooner than by default, and returns its ID. */
   String startWorker(String name, String... options) throws Exception {
     String id = "127.0.0.1:" + FreePorts.next();
     workers.put(id, directory.resolve(name));
@@ -122,7 +122,7 @@ final class Chain implements AutoCloseable {
     Scripts.killWorker(workers.get(id));
   }
 
-  /** A command of {@code milena}, as the administrator. */
+  /** Runs a {@code milena} command as the administrator. */
   String milena(int exitCode, String words) {
     return Commands.run(
         exitCode,
@@ -158,7 +158,7 @@ final class Chain implements AutoCloseable {
     return JSON.readTree(http(method, "127.0.0.1:" + searchPort + path, body).body());
   }
 
-  /** Waits until the index has the rows of the table, and nothing else; how many those are. */
+  /** Waits until the index contains exactly the rows of the table, and returns their number. */
   int awaitEqual() throws Exception {
     Set<String> rows =
         sql("SELECT CAST(HEX(id) AS UUID), prod_name, price, IFNULL(released, 'null') FROM"

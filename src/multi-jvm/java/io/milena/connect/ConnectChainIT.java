@@ -20,8 +20,9 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * From a real MariaDB into a real OpenSearch, by a worker that has no rights but those of {@code
- * connect grant}. The tests share that chain, and each leaves both of its ends equal.
+ * Tests a pipeline from a real MariaDB server into a real OpenSearch server, on a worker that has
+ * only the permissions from {@code connect grant}. The tests share the pipeline, and each leaves
+ * source and sink in sync.
  */
 @Timeout(400)
 class ConnectChainIT {
@@ -71,7 +72,7 @@ class ConnectChainIT {
   }
 
   @Test
-  void allFaultsOfASourceAreToldAtOnceEachAtItsLine() throws Exception {
+  void reportsAllSourceErrorsAtOnceWithTheirLines() throws Exception {
     String text =
         chain
             .text("shop")
@@ -96,7 +97,7 @@ class ConnectChainIT {
   }
 
   @Test
-  void aDatabaseThatWouldNotTellOfItsChangesIsFoundOut() throws Exception {
+  void detectsDatabaseThatIsNotConfiguredForChangeCapture() throws Exception {
     chain.sql("SET GLOBAL binlog_format = STATEMENT");
     try {
       assertThat(faults("shop", chain.text("shop")))
@@ -107,7 +108,7 @@ class ConnectChainIT {
   }
 
   @Test
-  void aJdbcSinkIsToldOfItsPasswordItsTopicAndRecordsWithoutSchemas() throws Exception {
+  void reportsJdbcSinkErrorsForPasswordTopicAndSchemalessRecords() throws Exception {
     String text =
         """
         connector.class = JdbcSinkConnector
@@ -134,7 +135,7 @@ class ConnectChainIT {
   }
 
   @Test
-  void whatTheWorkerLacksIsNamedWithTheWayToGetIt() throws Exception {
+  void reportsWhatWorkerIsMissingAndHowToGetIt() throws Exception {
     assertThat(
             faults("other", "connector.class = MySqlConector\ndatabase.password = ${env:NOT_SET}"))
         .contains(
@@ -148,7 +149,7 @@ class ConnectChainIT {
   }
 
   @Test
-  void theRestPortIsNoWayAroundLogins() throws Exception {
+  void restPortDoesNotBypassAuthentication() throws Exception {
     String password =
         WorkerDirectory.read(chain.first().login()).get(WorkerDirectory.REST_PASSWORD);
     String login =
@@ -193,7 +194,7 @@ class ConnectChainIT {
   }
 
   @Test
-  void poisonRecordsBecomeDeadLettersOrStopASinkAndComeBackOnceMended() throws Exception {
+  void poisonRecordsAreDeadLetteredOrStopSinkAndAreDeliveredAfterFix() throws Exception {
     Path strict = Files.createDirectories(directory.resolve("strict"));
     Path file =
         Files.writeString(
@@ -250,7 +251,7 @@ class ConnectChainIT {
   }
 
   @Test
-  void bothSidesAreEqualAfterAWorkerAndTheNodeWereKilledAndNoChangeIsThereTwice() throws Exception {
+  void sinkMatchesSourceWithoutDuplicatesAfterWorkerAndNodeAreKilled() throws Exception {
     String second = chain.startWorker("second");
     chain.sql(
         "UPDATE products SET price = 0.5 WHERE prod_name = 'Product 1'; DELETE FROM products WHERE"

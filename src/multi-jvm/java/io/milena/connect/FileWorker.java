@@ -8,14 +8,16 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 
-/** A standalone worker with the connectors for files, which follows an empty directory. */
+/**
+ * A standalone worker with the file connectors that watches an initially empty pipeline directory.
+ */
 public final class FileWorker implements AutoCloseable {
 
   final Path pipelines;
   final int port = FreePorts.next();
   private final Scripts scripts;
 
-  /** Starts it, with its files below a directory. */
+  /** Starts the worker, with its files in the given directory. */
   public FileWorker(Path directory, String bootstrap) throws IOException, InterruptedException {
     pipelines = Files.createDirectories(directory.resolve("pipelines"));
     scripts =

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.File;
 import org.junit.jupiter.api.Test;
 
-/** What Maven has put on a node's class path. */
+/** Checks the libraries that Maven puts on a node's class path. */
 class NodeLibrariesIT {
 
   @Test
-  void aNodeHasNothingOfConnect() {
+  void nodeClassPathHasNoConnectLibraries() {
     assertThat(new File("target/connect").list())
         .contains("connect-runtime.jar", "jetty-server.jar");
     assertThat(new File("target/lib").list())

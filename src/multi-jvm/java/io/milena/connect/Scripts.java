@@ -15,10 +15,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 
-/** Runs the repository's scripts as a user does, with what is built. */
+/** Runs the repository's scripts against the build output, as a user would. */
 public record Scripts(Map<String, String> environment) {
 
-  /** What it has printed; it must end with this code. Words are divided by blanks. */
+  /** Runs a command of space-separated words, asserts its exit code and returns its output. */
   public String run(int exitCode, String words, String... more)
       throws IOException, InterruptedException {
     ProcessBuilder builder = new ProcessBuilder(words.split(" ")).redirectErrorStream(true);
@@ -44,7 +44,10 @@ public record Scripts(Map<String, String> environment) {
     return said;
   }
 
-  /** Asks seldom: each question takes CPU from those that are waited for. */
+  /**
+   * Waits for a condition. Polls infrequently, because each check takes CPU from the awaited
+   * processes.
+   */
   static void await(Callable<Boolean> condition, Supplier<String> what) throws Exception {
     long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(120);
     while (!condition.call()) {

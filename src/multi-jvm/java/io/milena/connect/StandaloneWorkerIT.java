@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A standalone worker that follows a directory, with Kafka's connectors for files. */
+/** Tests a standalone worker that watches a pipeline directory, with Kafka's file connectors. */
 @Tag("connect")
 @Timeout(300)
 class StandaloneWorkerIT {
@@ -56,7 +56,7 @@ class StandaloneWorkerIT {
   }
 
   @Test
-  void theDirectoryIsTheTruth() throws Exception {
+  void directoryIsTheSourceOfTruth() throws Exception {
     String text = source("followed", "one\n");
     Path file = Files.writeString(worker.pipelines.resolve("followed.properties"), text);
     await("followed", status -> status.path("records").asInt() == 1);
@@ -74,7 +74,7 @@ class StandaloneWorkerIT {
   }
 
   @Test
-  void aTaskThatFailedForAReasonThatPassesGoesOnByItselfAndAResetCopiesAgain() throws Exception {
+  void taskRecoversFromTransientFailureAndResetCopiesAgain() throws Exception {
     Path copy = directory.resolve("later/copy");
     assertThat(put("in", source("in", "one\n")).statusCode()).isEqualTo(200);
     put("out", "connector.class = FileStreamSink\ntopics = in\nfile = " + copy);
@@ -94,7 +94,7 @@ class StandaloneWorkerIT {
   }
 
   @Test
-  void aSourceStopsAtTheRecordThatItsTransformRefusesAsTheDryRunForetells() throws Exception {
+  void sourceStopsAtRecordThatTransformRejectsAsDryRunPredicts() throws Exception {
     String text =
         source("numbers", "1\ntwo\n")
             + "transforms = cast\n"
@@ -113,7 +113,7 @@ class StandaloneWorkerIT {
   }
 
   @Test
-  void aDirectoryThatCannotBeReadIsInTheStatusUntilItCan() throws Exception {
+  void statusReportsUnreadableDirectoryUntilItIsReadable() throws Exception {
     Path link =
         Files.createSymbolicLink(worker.pipelines.resolve("lost.properties"), Path.of("nowhere"));
     await("_directory", status -> status.path("cause").asText().contains("lost.properties"));
@@ -122,7 +122,7 @@ class StandaloneWorkerIT {
   }
 
   @Test
-  void theDryRunKnowsTheSlipsOfNewcomers() throws Exception {
+  void dryRunDetectsCommonMistakes() throws Exception {
     Commands.run(0, "topics", "create", "db.public.orders", "--bootstrap", node.bootstrap());
     String text =
         """
@@ -139,9 +139,9 @@ class StandaloneWorkerIT {
             "url is readable");
   }
 
-  /** They ask AppInfoParser for it, which is elsewhere since Kafka 4.4. */
+  /** They get the version from AppInfoParser, which moved in Kafka 4.4. */
   @Test
-  void connectorsOfEarlierReleasesKnowAVersion() throws Exception {
+  void connectorsOfEarlierReleasesReportAVersion() throws Exception {
     try (InputStream plugins =
         URI.create("http://127.0.0.1:" + worker.port + "/connector-plugins").toURL().openStream()) {
       assertThat(plugins)
@@ -153,7 +153,7 @@ class StandaloneWorkerIT {
   }
 
   @Test
-  void refusalsOfTheWorkerReachTheCaller() throws Exception {
+  void workerErrorsReachTheCaller() throws Exception {
     assertThat(put("wrong", "connector.class = Nothing").statusCode()).isEqualTo(422);
     assertThat(put("wrong?group=nobody", "a = b").body())
         .contains("no worker of group 'nobody' is running");

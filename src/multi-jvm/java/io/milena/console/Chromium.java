@@ -25,8 +25,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 
 /**
- * A headless Chromium with one tab, and the DevTools protocol to it. Where there is none, the test
- * is skipped.
+ * A headless Chromium with one tab, controlled through the DevTools protocol. The test is skipped
+ * if Chromium is not installed.
  */
 public final class Chromium implements AutoCloseable {
 
@@ -36,7 +36,7 @@ public final class Chromium implements AutoCloseable {
   private final Map<Integer, CompletableFuture<JsonNode>> calls = new ConcurrentHashMap<>();
   private int nextId;
 
-  /** What starts one that asks nothing of the network by itself. */
+  /** Returns the command that starts Chromium without background network traffic. */
   public static List<String> command(Path profile, String... more) {
     List<String> command =
         new ArrayList<>(
@@ -51,14 +51,14 @@ public final class Chromium implements AutoCloseable {
                 "--disable-sync",
                 "--user-data-dir=" + profile));
     if (System.getProperty("user.name").equals("root")) {
-      command.add("--no-sandbox"); // Root cannot have one.
+      command.add("--no-sandbox"); // The sandbox is not available to root.
     }
     command.addAll(List.of(more));
     return command;
   }
 
   /**
-   * @param events is told of each by its name, with its parameters
+   * @param events receives the name and parameters of each event
    */
   Chromium(Path profile, BiConsumer<String, JsonNode> events) throws Exception {
     process =
@@ -127,7 +127,9 @@ public final class Chromium implements AutoCloseable {
     }
   }
 
-  /** The result; a missing node where the page went away meanwhile. */
+  /**
+   * Calls a method and returns its result, or a missing node if the page was unloaded meanwhile.
+   */
   JsonNode call(String method, Map<String, ?> parameters) throws Exception {
     CompletableFuture<JsonNode> answer = new CompletableFuture<>();
     calls.put(++nextId, answer);
@@ -144,7 +146,10 @@ public final class Chromium implements AutoCloseable {
     return message.path("result");
   }
 
-  /** Ends its helpers, too, which would write to the profile while that is being removed. */
+  /**
+   * Also stops the helper processes, which would otherwise write to the profile while it is
+   * deleted.
+   */
   @Override
   public void close() throws InterruptedException {
     http.shutdownNow();

@@ -36,7 +36,10 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Every page, at one of three nodes: it moves by itself, and what it offers to do is done. */
+/**
+ * Verifies on a three-node cluster that every console page updates automatically and that its
+ * actions work.
+ */
 @Timeout(240)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ConsoleIT {
@@ -67,7 +70,7 @@ class ConsoleIT {
         traffic.scheduleAtFixedRate(() -> orders("clicks", 0, 600), 0, 500, TimeUnit.MILLISECONDS);
   }
 
-  /** One that is not fenced because the browser has the cores for a moment. */
+  /** Starts a node that is not fenced if the browser briefly uses all cores. */
   private static TestNode node(String name, String setting, String value) {
     return TestNode.start(
         directory.resolve(name), Map.of(setting, value, "milena.cluster.silence.timeout", "5s"));
@@ -85,7 +88,7 @@ class ConsoleIT {
     assertThat(visitor.takeErrors()).isEmpty();
   }
 
-  /** With three partitions, each led by another node. */
+  /** Creates a topic with three partitions, each led by a different node. */
   private static void create(String topic) throws Exception {
     admin
         .createTopics(
@@ -140,7 +143,7 @@ class ConsoleIT {
   }
 
   @Test
-  void aTopicIsMadeWatchedSetAndDeleted() throws Exception {
+  void createsWatchesConfiguresAndDeletesTopic() throws Exception {
     visitor.open("/topics");
     visitor.press("New topic");
     visitor.type("Name", "returns");
@@ -185,7 +188,7 @@ class ConsoleIT {
   }
 
   @Test
-  void recordsComeByThemselvesAndAreReadBackSearchedAndSaved() throws Exception {
+  void recordsAppearLiveAndCanBeBrowsedSearchedAndSaved() throws Exception {
     create("orders");
     orders("orders", 0, 80);
     visitor.open("/topics/orders/records", "50 records shown, searched 50 of 80");
@@ -268,7 +271,7 @@ class ConsoleIT {
       return null;
     });
     visitor.sees("No records here yet");
-    // The page may have been told of the moment between the two topics.
+    // The page may have been updated between the topic's deletion and its recreation.
     assertThat(visitor.takeErrors()).allMatch(error -> error.contains("404"));
   }
 
@@ -492,7 +495,7 @@ class ConsoleIT {
   }
 
   @Test
-  void leadersAndReplicasAreMovedAndNodesAreSet() throws Exception {
+  void movesLeadersAndReplicasAndConfiguresNodes() throws Exception {
     create("shipments");
     visitor.open("/topics/shipments", "0 Node 1 1 2 3 ");
     visitor.press("Move");
@@ -516,7 +519,7 @@ class ConsoleIT {
 
   @Test
   @Order(LATE + 1)
-  void theOverviewMovesAndWhatALostNodeStopsIsExplained() throws Exception {
+  void overviewUpdatesAndExplainsImpactOfLostNode() throws Exception {
     admin.createTopics(List.of(new NewTopic("audit", Map.of(0, List.of(3))))).all().get();
 
     visitor.open("/", "Node 3 live");
@@ -541,7 +544,7 @@ class ConsoleIT {
         "Nothing found so far");
   }
 
-  /** A browser makes six at most. */
+  /** A browser opens at most six connections to a host. */
   @Test
   void pagesThatWereLeftKeepNoConnection() throws Exception {
     for (int i = 0; i < 8; i++) {

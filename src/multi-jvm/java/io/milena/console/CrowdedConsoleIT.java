@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The console with 10,000 topics and as many groups. */
 @Timeout(400)
-@Tag("whole-list") // With -Pconsole: making them takes a minute.
+@Tag("whole-list") // Needs -Pconsole: the setup takes a minute.
 class CrowdedConsoleIT {
 
   private static final int MANY = 10_000;

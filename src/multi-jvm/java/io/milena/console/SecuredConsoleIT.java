@@ -22,8 +22,7 @@ class SecuredConsoleIT {
   }
 
   @Test
-  void anAdministratorMakesAUserWhoSeesWhatItsRightsAllow(@TempDir Path directory)
-      throws Exception {
+  void administratorCreatesUserWhoSeesOnlyWhatAclsAllow(@TempDir Path directory) throws Exception {
     Map<String, String> secured =
         Map.of(
             "milena.secure",

@@ -20,10 +20,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 
-/** Somebody at the console who has a keyboard and no mouse, and knows things by their labels. */
+/** A simulated console user who uses only the keyboard and finds elements by their labels. */
 public final class Visitor implements AutoCloseable {
 
-  /** Where pictures go; those of the docs are copied from there. */
+  /** The directory for screenshots. Those in the docs are copied from here. */
   private static final Path PICTURES = Path.of("target/console");
 
   private static final int TABS_MAX = 300;
@@ -38,7 +38,7 @@ public final class Visitor implements AutoCloseable {
   private final Set<String> requestsUnderWay = ConcurrentHashMap.newKeySet();
 
   /**
-   * @param node what comes before the path in its URLs
+   * @param node the node's base URL
    */
   public Visitor(Path directory, String node) throws Exception {
     console = node + "/console/#";
@@ -77,20 +77,20 @@ public final class Visitor implements AutoCloseable {
     sees(texts);
   }
 
-  /** Goes to another site. The browser keeps the page, frozen, for its button Back. */
+  /** Navigates to another site. The browser keeps the page frozen in its back/forward cache. */
   public void leave() throws Exception {
     browser.call("Page.navigate", Map.of("url", "about:blank"));
-    // Of a frozen page the browser does not tell that its requests have ended.
+    // The browser does not report that the requests of a frozen page have ended.
     evaluate("0");
     requestsUnderWay.clear();
   }
 
-  /** Waits until the page has each of the texts; all white space in it is one blank. */
+  /** Waits until the page contains each text. Runs of white space are collapsed to one space. */
   public void sees(String... texts) throws Exception {
     until(() -> Stream.of(texts).allMatch(text()::contains), "it shows " + List.of(texts));
   }
 
-  /** Waits until the page has this text no longer. */
+  /** Waits until the page no longer contains the text. */
   public void seesNo(String text) throws Exception {
     until(() -> !text().contains(text), "it does not show " + text);
   }
@@ -112,7 +112,7 @@ public final class Visitor implements AutoCloseable {
   }
 
   /**
-   * Goes to the next button or link with this label, or record with this in its line, and presses
+   * Focuses the next button or link with this label, or record whose row contains it, and presses
    * Enter.
    */
   public void press(String label) throws Exception {
@@ -120,7 +120,7 @@ public final class Visitor implements AutoCloseable {
     enter();
   }
 
-  /** Types over what is in a field. */
+  /** Replaces the content of a field by typing. */
   public void type(String label, String text) throws Exception {
     tabTo(label);
     browser.call(
@@ -129,7 +129,7 @@ public final class Visitor implements AutoCloseable {
     browser.call("Input.insertText", Map.of("text", text));
   }
 
-  /** Chooses from a list by the first letter, or ticks a box by a blank. */
+  /** Selects a list entry by its first letter, or toggles a checkbox with a space. */
   public void choose(String label, char letter) throws Exception {
     tabTo(label);
     key(String.valueOf(letter), Character.toUpperCase(letter), String.valueOf(letter));
@@ -165,8 +165,9 @@ public final class Visitor implements AutoCloseable {
   }
 
   /**
-   * The page as it is now has no finding of axe-core, in light at a desk and in dark on a phone, is
-   * no wider than either, and has logged no error. Leaves a picture of both.
+   * Asserts that the page has no axe-core findings, does not overflow horizontally and has logged
+   * no errors, both in the light theme at desktop width and in the dark theme at phone width. Saves
+   * a screenshot of each.
    */
   public void inspect(String picture) throws Exception {
     if (!evaluate("'axe' in window").asBoolean()) {
@@ -223,7 +224,10 @@ public final class Visitor implements AutoCloseable {
         Map.of("features", List.of(Map.of("name", "prefers-color-scheme", "value", scheme))));
   }
 
-  /** What the browser has logged since this was last asked; it logs each refused request, too. */
+  /**
+   * Returns the errors that the browser has logged since the last call, including rejected
+   * requests.
+   */
   public List<String> takeErrors() {
     List<String> taken = List.copyOf(errors);
     errors.clear();
@@ -231,7 +235,8 @@ public final class Visitor implements AutoCloseable {
   }
 
   /**
-   * Turns to another tab until the page has no request under way, does something, and comes back.
+   * Switches to another tab, waits until the page has no request in flight, runs the action and
+   * switches back.
    */
   void whileAway(Callable<?> meanwhile) throws Exception {
     assertThat(requestsUnderWay).isNotEmpty();
@@ -247,7 +252,7 @@ public final class Visitor implements AutoCloseable {
     }
   }
 
-  /** The lines of a file, once it is downloaded. */
+  /** Waits for a download and returns its lines. */
   List<String> downloaded(String name) throws Exception {
     Path file = downloads.resolve(name);
     until(() -> Files.exists(file) && Files.size(file) > 0, name + " is downloaded");

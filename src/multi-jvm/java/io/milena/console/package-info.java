@@ -1,2 +1,2 @@
-/** The web console in headless Chromium, used by the keyboard alone. */
+/** Tests of the web console in headless Chromium, using only the keyboard. */
 package io.milena.console;

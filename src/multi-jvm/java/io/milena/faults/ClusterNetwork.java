@@ -3,28 +3,28 @@ package io.milena.faults;
 import io.milena.NodeProcess.Place;
 import java.io.IOException;
 
-/** Where the nodes of a cluster under test run, and how they reach each other. */
+/** The network that connects the nodes of a test cluster and its clients. */
 interface ClusterNetwork extends AutoCloseable {
 
-  /** The clients, wherever nodes are named by their number from 1 on. */
+  /** Stands for the clients in place of a node number. Node numbers start at 1. */
   int CLIENTS = 0;
 
-  /** Where a node runs; the same place each time. */
+  /** Returns the location of a node, which is the same on every call. */
   Place place(int node) throws IOException;
 
-  /** Empty where nodes can be cut off from each other; else why not. */
+  /** Returns why network partitions are not supported, or an empty string if they are. */
   String whyNoCuts();
 
-  /** From now on nothing that one sends reaches the other. Nobody is told. */
+  /** Silently drops all further packets in one direction. */
   void cut(int from, int to) throws IOException;
 
-  /** Everything reaches everybody again. */
+  /** Removes all network partitions. */
   void heal() throws IOException;
 
   @Override
   void close() throws IOException;
 
-  /** Both directions. */
+  /** Silently drops all further packets in both directions. */
   default void cutBothWays(int one, int other) throws IOException {
     cut(one, other);
     cut(other, one);

@@ -12,8 +12,7 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * Asks for the committed offsets of a group again and again while faults happen: none may be lower
- * than one seen before, or gone.
+ * Polls the committed offsets of a group during faults. An offset must never decrease or disappear.
  */
 final class CommittedOffsetsProbe implements AutoCloseable {
 
@@ -39,7 +38,7 @@ final class CommittedOffsetsProbe implements AutoCloseable {
         TimeUnit.MILLISECONDS.sleep(INTERVAL_MS);
       }
     } catch (InterruptedException ended) {
-      // Nothing is left to ask.
+      // Nothing remains to be polled.
     }
   }
 
@@ -51,7 +50,7 @@ final class CommittedOffsetsProbe implements AutoCloseable {
               .partitionsToOffsetAndMetadata()
               .get(30, TimeUnit.SECONDS));
     } catch (ExecutionException | TimeoutException passing) {
-      // Nobody knows right now: that is what the faults are for.
+      // Failures are expected during faults.
     }
   }
 

@@ -17,8 +17,8 @@ import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.serialization.StringDeserializer;
 
 /**
- * Reads committed records of several partitions from their beginning while faults happen. It never
- * goes back, and no last stable offset that it is told may be lower than one before.
+ * Reads the committed records of several partitions from the beginning during faults. Neither its
+ * position nor the reported last stable offset may ever decrease.
  */
 final class CommittedReader implements AutoCloseable {
 
@@ -63,7 +63,7 @@ final class CommittedReader implements AutoCloseable {
           }
         }
       } catch (RetriableException passing) {
-        // Nobody to ask right now: that is what the faults are for.
+        // Brokers are expected to be unavailable during faults.
       } catch (KafkaException failure) {
         violations.add("the reader of committed records stopped: " + failure);
         return;
@@ -80,7 +80,7 @@ final class CommittedReader implements AutoCloseable {
     stable.put(partition, offset);
   }
 
-  /** What was read of a partition so far. */
+  /** Returns the values read from a partition so far. */
   List<String> values(TopicPartition partition) {
     List<String> read = values.get(partition);
     synchronized (read) {
@@ -88,12 +88,11 @@ final class CommittedReader implements AutoCloseable {
     }
   }
 
-  /** Whether everything below an offset was read, or something is wrong. */
+  /** Returns whether all records below the offset were read, or a violation occurred. */
   boolean isAt(TopicPartition partition, long offset) {
     return positions.getOrDefault(partition, 0L) >= offset || !violations.isEmpty();
   }
 
-  /** What was seen that must not be. */
   List<String> violations() {
     return List.copyOf(violations);
   }

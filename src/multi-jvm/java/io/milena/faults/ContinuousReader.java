@@ -19,9 +19,9 @@ import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.serialization.StringDeserializer;
 
 /**
- * A stock consumer that reads a topic from its beginning while faults happen. It never goes back:
- * an offset that is out of range, a log that was truncated below what it has read, or a high
- * watermark that is lower than one it was told is a violation.
+ * A standard Kafka consumer that reads a topic from the beginning during faults. It never rewinds:
+ * an out-of-range offset, a log truncation below its position and a decreasing high watermark are
+ * violations.
  */
 final class ContinuousReader implements AutoCloseable {
 
@@ -65,7 +65,7 @@ final class ContinuousReader implements AutoCloseable {
           }
         }
       } catch (RetriableException passing) {
-        // Nobody to ask right now: that is what the faults are for.
+        // Brokers are expected to be unavailable during faults.
       } catch (KafkaException failure) {
         seen.forEach(records -> records.violation("the reader stopped: %s", failure));
         return;
@@ -73,17 +73,17 @@ final class ContinuousReader implements AutoCloseable {
     }
   }
 
-  /** What was seen so far, by partition. */
+  /** Returns the records seen so far, by partition. */
   List<SeenRecords> seen() {
     return List.copyOf(seen);
   }
 
-  /** What is wrong with what was seen so far. */
+  /** Returns the violations found so far. */
   List<String> violations() {
     return seen.stream().flatMap(records -> records.violations(Map.of(), "").stream()).toList();
   }
 
-  /** How many records were seen so far, over all partitions. */
+  /** Returns the number of records seen so far in all partitions. */
   long count() {
     return seen.stream().mapToLong(SeenRecords::count).sum();
   }

@@ -21,8 +21,8 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
 /**
- * Copies a topic to another one exactly once, as Kafka's documentation has applications do it:
- * copies and offsets are one transaction. It is a process of its own, so that it can be killed.
+ * Copies one topic to another exactly once, as Kafka's documentation recommends: the copies and the
+ * offsets are committed in one transaction. It runs as a separate process so that it can be killed.
  */
 final class Copier {
 
@@ -37,7 +37,7 @@ final class Copier {
             access.with(
                 Map.of(
                     "group.id", "copiers-of-" + input,
-                    "group.instance.id", name, // One that is started again goes on at once.
+                    "group.instance.id", name, // Lets a restarted copier resume promptly.
                     "session.timeout.ms", "6000",
                     "enable.auto.commit", "false",
                     "auto.offset.reset", "earliest",
@@ -60,7 +60,10 @@ final class Copier {
     consumer.subscribe(List.of(input));
   }
 
-  /** Arguments: file of a client's settings, topic to read, topic to write, name of this copier. */
+  /**
+   * Runs the copier. The arguments are the client properties file, the input topic, the output
+   * topic and the copier's name.
+   */
   public static void main(String[] arguments) throws IOException {
     ClientAccess access = ClientAccess.read(Path.of(arguments[0]));
     while (true) {
@@ -86,7 +89,7 @@ final class Copier {
           copy(records);
         } catch (KafkaException failure) {
           System.out.println("aborts: " + failure);
-          producer.abortTransaction(); // Where it cannot go on, this fails, too.
+          producer.abortTransaction(); // After a fatal error, this fails too.
           goBack(consumer.assignment());
         }
       }
@@ -105,7 +108,7 @@ final class Copier {
     commit(producer);
   }
 
-  /** Commits; who did not hear in time whether it counts asks again. */
+  /** Commits the transaction, and retries after a timeout. */
   static void commit(KafkaProducer<String, String> producer) {
     while (true) {
       try {
@@ -117,7 +120,7 @@ final class Copier {
     }
   }
 
-  /** Reads again what the transaction that did not count had read. */
+  /** Rewinds the consumer to reread the input of the aborted transaction. */
   private void goBack(Set<TopicPartition> partitions) {
     Map<TopicPartition, OffsetAndMetadata> committed = consumer.committed(partitions);
     for (TopicPartition each : partitions) {

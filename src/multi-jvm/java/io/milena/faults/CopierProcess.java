@@ -10,10 +10,16 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** Copies a topic exactly once, like {@link Copier}; tests kill, pause and start it again. */
+/**
+ * A process that copies a topic exactly once, like {@link Copier}. Tests kill, pause and restart
+ * it.
+ */
 final class CopierProcess implements AutoCloseable {
 
-  /** What it is written with; each takes the same arguments as {@link Copier}. */
+  /**
+   * The client library of the copier. Each implementation takes the same arguments as {@link
+   * Copier}.
+   */
   enum Client {
     JAVA,
     STREAMS,
@@ -21,12 +27,12 @@ final class CopierProcess implements AutoCloseable {
 
     private static final Path SCRIPTS = Path.of("src/multi-jvm/clients");
 
-    /** The system's, which has the clients that packages install. */
+    /** The system's Python, which has the clients installed from system packages. */
     private static final String PYTHON = "/usr/bin/python3";
 
     private static final Path STREAMS_LIBRARIES = Path.of("target/streams");
 
-    /** Whether there is all it needs. */
+    /** Returns whether this client's dependencies are installed. */
     boolean isInstalled() throws IOException, InterruptedException {
       return switch (this) {
         case JAVA -> true;
@@ -66,9 +72,9 @@ final class CopierProcess implements AutoCloseable {
   private Process process;
 
   /**
-   * Starts it.
+   * Starts the process.
    *
-   * @param output the file that gets what it prints
+   * @param output the file that receives its output
    */
   CopierProcess(
       Client client, ClientAccess access, String from, String to, String name, Path output)
@@ -77,7 +83,7 @@ final class CopierProcess implements AutoCloseable {
     command = new ArrayList<>(client.command(output.getParent()));
     Path settings = access.write(output.resolveSibling(name + ".properties"));
     command.addAll(List.of(settings.toString(), from, to, name));
-    Files.deleteIfExists(output); // Of an earlier run.
+    Files.deleteIfExists(output); // Left from an earlier run.
     process = launch();
   }
 
@@ -88,13 +94,13 @@ final class CopierProcess implements AutoCloseable {
         .start();
   }
 
-  /** kill -9, whatever it is doing, and the next one. */
+  /** Kills the process with SIGKILL and starts a new one. */
   void killAndStart() throws Exception {
     close();
     process = launch();
   }
 
-  /** SIGSTOP for a while: when it goes on, it does not know that time has passed. */
+  /** Suspends the process with SIGSTOP for the given time, then resumes it. */
   void pause(Duration howLong) throws Exception {
     NodeProcess.signal(process, "STOP");
     try {

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** One node of three has a full disk, or damaged files, under load. */
+/** Tests a three-node cluster under load in which one node has a full disk or corrupt files. */
 @Timeout(900)
 @Tag(WHOLE_LIST)
 class DamageFaultsIT {
@@ -40,14 +40,14 @@ class DamageFaultsIT {
     try (FaultCase faults = FaultCase.begin(name, cluster, leader)) {
       disk.fill();
       TimeUnit.SECONDS.sleep(FULL_SECONDS);
-      // While it is full: the others go on without that node.
+      // While the disk is full, the other nodes continue without this one.
       faults.awaitProgress();
       disk.free();
       faults.finish();
     }
   }
 
-  /** What was not flushed is checked at the start after a kill, and cut where it is damaged. */
+  /** After a kill, unflushed data is validated at startup and truncated where it is corrupt. */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void aBitFlipsInTheActiveSegment(boolean ofLeader) throws Exception {
@@ -65,7 +65,10 @@ class DamageFaultsIT {
     }
   }
 
-  /** Sealed segments are not read at a start: it is healed once a reader comes by. */
+  /**
+   * Sealed segments are not read at startup, so the corruption is repaired when a consumer reaches
+   * it.
+   */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void aBitFlipsInASealedSegment(boolean ofLeader) throws Exception {
@@ -87,7 +90,8 @@ class DamageFaultsIT {
       cluster.assign(faults.topic(), replicas);
       cluster.electPreferred(faults.topic());
       faults.readAgain();
-      // Whoever could read on was served by another node: this one comes back with a new copy.
+      // Consumers that could continue were served by another node. This node rejoins with a new
+      // copy.
       faults.finish();
     }
   }

@@ -13,8 +13,8 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.internals.Topic;
 
 /**
- * A chain of transactional clients while faults happen: one writes transactions, two copy what is
- * committed to another topic, one reads both topics.
+ * A chain of transactional clients that runs during faults: one writes transactions, two copy the
+ * committed records to another topic, and one reads both topics.
  */
 final class ExactlyOnceCase implements AutoCloseable {
 
@@ -54,11 +54,11 @@ final class ExactlyOnceCase implements AutoCloseable {
   }
 
   /**
-   * Starts the clients and waits until copies come out.
+   * Starts the clients and waits for the first copied records.
    *
-   * @param name the fault, in the words of the report
-   * @param leader node that leads both topics
-   * @param clients that copy, one process each
+   * @param name the name of the fault in the report
+   * @param leader the node that leads both topics
+   * @param clients the copying clients, one process each
    */
   static ExactlyOnceCase begin(
       String name, FaultCluster cluster, int leader, List<CopierProcess.Client> clients)
@@ -87,7 +87,7 @@ final class ExactlyOnceCase implements AutoCloseable {
     return copiers.get(index);
   }
 
-  /** The node that coordinates the transactions of the producer that writes the input. */
+  /** Returns the transaction coordinator of the producer that writes the input. */
   int coordinator() throws Exception {
     String transactionalId = "feed-of-" + input;
     return cluster
@@ -98,7 +98,7 @@ final class ExactlyOnceCase implements AutoCloseable {
         .coordinatorId();
   }
 
-  /** Waits until everything goes on: transactions are committed, and copied in every partition. */
+  /** Waits until more transactions are committed and copied in every partition. */
   void awaitProgress() throws Exception {
     feed.awaitAnother(10);
     for (TopicPartition each : partitions(output).toList()) {
@@ -108,8 +108,8 @@ final class ExactlyOnceCase implements AutoCloseable {
   }
 
   /**
-   * Stops writing, waits for the last copies and compares: what is committed is there, whole and in
-   * order, and copied once. No transaction is left open anywhere.
+   * Stops writing and waits for the last copies. Verifies that committed transactions are complete,
+   * in order and copied exactly once, and that no transaction is left open.
    */
   void finish() throws Exception {
     awaitProgress();
@@ -137,7 +137,7 @@ final class ExactlyOnceCase implements AutoCloseable {
         name + ": transactions", feed.longestGap(), feed.committedCount(), feed.restarts());
   }
 
-  /** What there was to be copied into a partition. */
+  /** Returns the input values that should have been copied to the given partition. */
   private List<String> read(TopicPartition copy) {
     return reader.values(new TopicPartition(input, copy.partition()));
   }

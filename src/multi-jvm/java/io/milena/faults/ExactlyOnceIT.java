@@ -16,13 +16,15 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Transactions of a chain of clients, while nodes and clients are killed, stopped and paused. */
+/**
+ * Tests a chain of transactional clients while nodes and clients are killed, stopped and paused.
+ */
 @Timeout(600)
 class ExactlyOnceIT {
 
   @RegisterExtension static final FaultExtension CLUSTER = FaultExtension.secured(3, Disks.REAL);
 
-  /** What happens, until all nodes are back. */
+  /** Injects a fault and returns when all nodes are running again. */
   private interface Fault {
     void hit(FaultCluster cluster, ExactlyOnceCase chain) throws Exception;
   }
@@ -46,7 +48,7 @@ class ExactlyOnceIT {
 
   @Tag(WHOLE_LIST)
   @Test
-  void theSameWithKafkaStreams() throws Exception {
+  void killedInTurnWithKafkaStreams() throws Exception {
     assumeTrue(Client.STREAMS.isInstalled());
     run(
         "the same with Kafka Streams",
@@ -56,7 +58,7 @@ class ExactlyOnceIT {
 
   @Tag(WHOLE_LIST)
   @Test
-  void theSameWithClientsOfTwoLanguagesInOneGroup() throws Exception {
+  void killedInTurnWithClientsOfTwoLanguagesInOneGroup() throws Exception {
     assumeTrue(Client.LIBRDKAFKA.isInstalled());
     run(
         "the same with librdkafka and Java",

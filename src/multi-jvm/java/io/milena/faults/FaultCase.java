@@ -15,23 +15,23 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * A fault under load: a topic of its own, an idempotent producer, a reader and a probe of the high
- * watermark that run while it happens; and what must hold when it is over.
+ * A fault scenario under load. It runs an idempotent producer, a consumer and a high watermark
+ * probe on a dedicated topic during the fault, and verifies the invariants afterwards.
  */
 final class FaultCase implements AutoCloseable {
 
   static final int PARTITIONS = 4;
 
-  /** What Kafka's own figures were measured with. */
+  /** The load with which Kafka's reference figures were measured. */
   static final Pace PACE = new Pace(1_000, 100);
 
   /** Fills segments of 1 MiB within seconds. */
   static final Pace SEGMENTS = new Pace(1_000, 1_000);
 
   /**
-   * After a silent cut the Java producer waits for its open request, and for a connection that it
-   * begins to a node that does not answer, as long as these say, whatever the cluster does; its
-   * defaults of 30 s and 10 s would hide everything else.
+   * Short client timeouts. After a silent network partition, the Java producer waits for its
+   * in-flight request and for connections to the unreachable node until these expire, whatever the
+   * cluster does. The defaults of 30 s and 10 s would dominate the measurements.
    */
   static final Map<String, String> IMPATIENT =
       Map.of(
@@ -39,10 +39,14 @@ final class FaultCase implements AutoCloseable {
           "socket.connection.setup.timeout.ms", "500",
           "socket.connection.setup.timeout.max.ms", "500");
 
-  /** How long starts of nodes may take on a busy machine, where nobody serves until then. */
+  /**
+   * The outage allowed for node startup on a busy machine, when no node is serving in the meantime.
+   */
   static final Duration STARTS = Duration.ofSeconds(60);
 
-  /** The figures are far below; a cluster that needs longer has not recovered, but was lucky. */
+  /**
+   * The maximum recovery time. Measured times are far lower, so a longer one counts as a failure.
+   */
   private static final Duration RECOVERY_MAX = Duration.ofSeconds(15);
 
   private static final int WARM_UP_RECORDS = 500;
@@ -69,10 +73,10 @@ final class FaultCase implements AutoCloseable {
   }
 
   /**
-   * Creates the topic, starts the load and waits until everything is warm. From then on gaps count.
+   * Creates the topic, starts the load and waits for it to warm up. Gaps are measured from then on.
    *
-   * @param name the fault, in the words of the report
-   * @param leader node that leads all partitions
+   * @param name the name of the fault in the report
+   * @param leader the node that leads all partitions
    */
   static FaultCase begin(
       String name, FaultCluster cluster, int leader, Pace pace, Map<String, String> producer)
@@ -104,12 +108,12 @@ final class FaultCase implements AutoCloseable {
     return new TopicPartition(topic, partition);
   }
 
-  /** Waits until every partition goes on. */
+  /** Waits until every partition makes progress. */
   void awaitProgress() {
     load.awaitAnotherInEach(100);
   }
 
-  /** Another consumer reads everything from the beginning. */
+  /** Reads the whole topic from the beginning with a new consumer. */
   void readAgain() throws Exception {
     long count = load.acknowledgedCount();
     try (ContinuousReader another = new ContinuousReader(cluster.access(), topic, PARTITIONS)) {
@@ -121,17 +125,17 @@ final class FaultCase implements AutoCloseable {
   }
 
   /**
-   * Ends the load, waits until the cluster is whole again and compares what was acknowledged, what
-   * was read meanwhile, what is read now, and the files of the replicas.
+   * Stops the load and waits for the cluster to recover. Then compares the acknowledged records,
+   * the records read during the fault, the records read now, and the replicas' files.
    */
   void finish() throws Exception {
     finish(Duration.ZERO);
   }
 
   /**
-   * The same after a fault with which nothing can be acknowledged.
+   * Like {@link #finish()}, for a fault during which no record can be acknowledged.
    *
-   * @param outage how long it lasts, at most
+   * @param outage the maximum duration of the outage
    */
   void finish(Duration outage) throws Exception {
     awaitProgress();

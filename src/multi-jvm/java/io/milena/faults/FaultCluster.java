@@ -38,17 +38,20 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.TopicPartitionInfo;
 import org.apache.kafka.common.errors.TopicExistsException;
 
-/** Real nodes, numbered from 1, that are killed, paused, cut off and started again. */
+/**
+ * A cluster of real node processes, numbered from 1, that can be killed, paused, isolated and
+ * restarted.
+ */
 final class FaultCluster implements AutoCloseable {
 
   private static final String DISK_SIZE = "512m";
 
-  /** Nodes that come back at once on a machine of two cores that is busy take a while. */
+  /** Generous, because restarting several nodes at once is slow on a busy two-core machine. */
   private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(180);
 
-  /** What the disks of nodes are like. */
+  /** The kind of disk that the nodes use. */
   enum Disks {
-    /** The file system of the temporary directory, whose flushes cost what they cost. */
+    /** The file system of the temporary directory, with real flush latency. */
     REAL,
     /** A small file system each, where mounting one is allowed. */
     SMALL,
@@ -62,7 +65,7 @@ final class FaultCluster implements AutoCloseable {
   private final List<LoopDisk> loopDisks = new ArrayList<>();
   private String whyNoPowerCuts = "";
 
-  /** By the time at which they joined: the oldest member of the Akka cluster first. */
+  /** The nodes in the order in which they joined the Akka cluster, oldest first. */
   private final List<Integer> oldestFirst = new ArrayList<>();
 
   private final boolean isSecured;
@@ -70,10 +73,10 @@ final class FaultCluster implements AutoCloseable {
   private Admin admin;
 
   /**
-   * What a cluster is like.
+   * The configuration of a test cluster.
    *
    * @param hasHttp whether nodes have an HTTP port
-   * @param isSecured whether it is as {@code bin/milena start --secure} makes it
+   * @param isSecured whether the cluster is secured as by {@code bin/milena start --secure}
    */
   record Kind(int size, Disks disks, boolean hasHttp, boolean isSecured) {}
 
@@ -100,14 +103,14 @@ final class FaultCluster implements AutoCloseable {
       NodeProcess.Place place = network.place(id);
       List<String> settings = settings(id, kind.size());
       if (kind.hasHttp()) {
-        // One that starts anew is found where it was.
+        // A fixed port keeps the address stable across restarts.
         settings.add("milena.http=" + place.host() + ":" + FreePorts.next());
       }
       nodes.put(id, new NodeProcess(data, place, outputs.resolve("node-" + id + ".txt"), settings));
     }
   }
 
-  /** The first node founds it, and the others join one after the other. */
+  /** Bootstraps the cluster on the first node, then joins the others one at a time. */
   private void found() throws Exception {
     start(1);
     for (int id : others(1)) {
@@ -156,10 +159,10 @@ final class FaultCluster implements AutoCloseable {
   }
 
   /**
-   * Starts one over an empty directory and waits until all nodes belong to it.
+   * Starts a cluster in an empty directory and waits until all nodes have joined.
    *
-   * @param outputs the directory that gets what the nodes print
-   * @param network is closed with the cluster
+   * @param outputs the directory that receives the nodes' output
+   * @param network the network, which is closed with the cluster
    */
   static FaultCluster start(Path directory, Path outputs, ClusterNetwork network, Kind kind)
       throws Exception {
@@ -201,18 +204,18 @@ final class FaultCluster implements AutoCloseable {
     return nodes.keySet().stream().filter(other -> other != id).toList();
   }
 
-  /** A node that is none of these. */
+  /** Returns a node that is not in the given list. */
   int otherThan(List<Integer> ids) {
     return nodes.keySet().stream().filter(id -> !ids.contains(id)).findFirst().orElseThrow();
   }
 
-  /** Starts a node that is down and waits until it serves. */
+  /** Starts a node that is down and waits until it is ready. */
   void start(int id) throws Exception {
     node(id).start();
     joinedNow(id);
   }
 
-  /** SIGSTOP for a while: the node stands still, and its connections stay open. */
+  /** Suspends a node with SIGSTOP for the given time. Its connections stay open. */
   void pause(int id, Duration howLong) throws Exception {
     node(id).pause();
     try {
@@ -251,7 +254,10 @@ final class FaultCluster implements AutoCloseable {
     }
   }
 
-  /** Starts all nodes that are down at once: none may be able to serve before a second is there. */
+  /**
+   * Starts all stopped nodes concurrently, because a node may not become ready until a second one
+   * is up.
+   */
   void startAll() throws Exception {
     List<Integer> down = nodes.keySet().stream().filter(id -> !node(id).isRunning()).toList();
     for (int id : down) {
@@ -263,7 +269,7 @@ final class FaultCluster implements AutoCloseable {
     }
   }
 
-  /** A node that stood still or was cut off has come back as a new member. */
+  /** Records that a paused or isolated node has rejoined as a new member. */
   void joinedNow(int id) {
     oldestFirst.remove((Integer) id);
     oldestFirst.add(id);
@@ -288,7 +294,7 @@ final class FaultCluster implements AutoCloseable {
   /**
    * Creates a topic and waits for its leaders.
    *
-   * @param leader of all partitions; who comes second is different in each
+   * @param leader the leader of all partitions; the second replica varies by partition
    */
   void createTopic(String name, int partitions, int leader, Map<String, String> configs)
       throws Exception {
@@ -317,7 +323,9 @@ final class FaultCluster implements AutoCloseable {
     }
   }
 
-  /** On a machine that stalls another may have taken its place since. */
+  /**
+   * Checks that the node leads the topic. On a stalling machine, leadership may have moved since.
+   */
   private boolean leadsOrIsElected(int leader, String topic) throws Exception {
     Set<TopicPartition> others =
         describe(topic).partitions().stream()
@@ -330,7 +338,7 @@ final class FaultCluster implements AutoCloseable {
     return others.isEmpty();
   }
 
-  /** Takes every replica of a topic away from its node for a moment, one node after the other. */
+  /** Briefly reassigns the topic's replicas away from each node in turn. */
   void moveAwayAndBack(String topic) throws Exception {
     for (int id = 1; id <= size(); id++) {
       assign(topic, others(id));
@@ -338,7 +346,9 @@ final class FaultCluster implements AutoCloseable {
     }
   }
 
-  /** Has these nodes, and no others, keep all partitions of a topic; the first is to lead them. */
+  /**
+   * Reassigns all partitions of a topic to exactly these nodes, with the first as preferred leader.
+   */
   void assign(String topic, List<Integer> replicas) throws Exception {
     Map<TopicPartition, Optional<NewPartitionReassignment>> changes = new HashMap<>();
     describe(topic)
@@ -354,13 +364,13 @@ final class FaultCluster implements AutoCloseable {
         "replicas of " + topic + " on " + replicas);
   }
 
-  /** Has the first replica of every partition lead it. */
+  /** Elects the preferred leader of every partition. */
   void electPreferred(String topic) throws Exception {
     int preferred = describe(topic).partitions().getFirst().replicas().getFirst().id();
     await(() -> leadsOrIsElected(preferred, topic), "node " + preferred + " leads " + topic);
   }
 
-  /** The node that leads a partition now. */
+  /** Returns the current leader of a partition. */
   int leader(TopicPartition partition) throws Exception {
     int[] leader = {-1};
     await(
@@ -381,7 +391,10 @@ final class FaultCluster implements AutoCloseable {
         .get(topic);
   }
 
-  /** A consumer group as its coordinator knows it, once it has so many members and is stable. */
+  /**
+   * Waits until a consumer group is stable with the given number of members, and returns its
+   * description.
+   */
   ConsumerGroupDescription stableGroup(String group, int members) throws Exception {
     ConsumerGroupDescription[] found = {null};
     await(
@@ -398,7 +411,7 @@ final class FaultCluster implements AutoCloseable {
     return found[0];
   }
 
-  /** Waits until every node is a member, and a voter of the metadata group. */
+  /** Waits until every node is a member and a voter of the metadata quorum. */
   void awaitMembers() throws Exception {
     await(
         () -> admin.describeCluster().nodes().get(20, TimeUnit.SECONDS).size() == size(),
@@ -413,7 +426,7 @@ final class FaultCluster implements AutoCloseable {
         "all nodes are voters");
   }
 
-  /** Waits until every node is a member and every replica of a topic in sync. */
+  /** Waits until every node is a member and every replica of the topic is in the ISR. */
   void awaitHealed(String topic) throws Exception {
     awaitMembers();
     await(
@@ -427,16 +440,16 @@ final class FaultCluster implements AutoCloseable {
         && partition.isr().size() == partition.replicas().size();
   }
 
-  /** The files of a node's replica. */
+  /** Returns the files of a node's replica. */
   ReplicaFiles replica(int id, TopicPartition partition) {
     return new ReplicaFiles(node(id).data(), partition);
   }
 
   /**
-   * Waits until every replica of a partition has everything below an offset, and compares their
-   * files up to there.
+   * Waits until every replica of a partition has reached an offset, and compares their files up to
+   * it.
    *
-   * @return where they differ
+   * @return the differences
    */
   List<String> replicaDifferences(TopicPartition partition, long belowOffset) throws Exception {
     List<ReplicaFiles> replicas =
@@ -452,7 +465,7 @@ final class FaultCluster implements AutoCloseable {
     return differences;
   }
 
-  /** The first offset that is not acknowledged, as the leader says. */
+  /** Returns the high watermark that the leader reports. */
   long highWatermark(TopicPartition partition) throws Exception {
     long[] offset = {-1};
     await(
@@ -470,9 +483,10 @@ final class FaultCluster implements AutoCloseable {
   }
 
   /**
-   * Waits until no transaction holds back readers of committed records anywhere in a topic.
+   * Waits until no open transaction blocks {@code read_committed} consumers in any partition of a
+   * topic.
    *
-   * @return where its partitions end
+   * @return the end offsets of the partitions
    */
   Map<TopicPartition, Long> awaitNothingOpen(String topic) throws Exception {
     Map<TopicPartition, Long> ends = new HashMap<>();
@@ -500,7 +514,7 @@ final class FaultCluster implements AutoCloseable {
     return ends;
   }
 
-  /** Waits for what may fail for a while when nodes are missing. */
+  /** Waits for a condition whose check may fail temporarily while nodes are down. */
   private void await(Callable<Boolean> condition, String what) throws Exception {
     Throwable[] last = {null};
     try {

@@ -17,15 +17,17 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 import org.opentest4j.TestAbortedException;
 
 /**
- * A cluster for the cases of a class: each goes on with the cluster that the one before has left,
- * and gets a fresh one where that one failed.
+ * Provides a cluster for the tests of a class. Each test reuses the cluster of the previous test,
+ * or gets a new one if that test failed.
  */
 final class FaultExtension implements BeforeEachCallback, AfterEachCallback, AfterAllCallback {
 
   /** The tag of cases that only {@code mvn verify -Pfaults} runs. */
   static final String WHOLE_LIST = "whole-list";
 
-  /** Whether the clusters of all cases are secured, or of none; unset, each class says. */
+  /**
+   * The system property that makes all clusters secured or unsecured. If unset, each class decides.
+   */
   private static final String SECURE = "milena.faults.secure";
 
   private final Kind kind;
@@ -48,7 +50,10 @@ final class FaultExtension implements BeforeEachCallback, AfterEachCallback, Aft
     this.kind = kind;
   }
 
-  /** With a secured cluster, unless {@code -Dmilena.faults.secure=false}. */
+  /**
+   * Returns an extension with a secured cluster, unless {@code -Dmilena.faults.secure=false} is
+   * set.
+   */
   static FaultExtension secured(int size, Disks disks) {
     return new FaultExtension(
         new Kind(size, disks, false, Boolean.parseBoolean(System.getProperty(SECURE, "true"))));
@@ -58,7 +63,7 @@ final class FaultExtension implements BeforeEachCallback, AfterEachCallback, Aft
     return cluster;
   }
 
-  /** Skips the case where nodes cannot be cut off. */
+  /** Skips the test if network partitions are not supported. */
   void assumeCuts() {
     String reason = cluster.network().whyNoCuts();
     assumeTrue(reason.isEmpty(), reason);
@@ -69,7 +74,7 @@ final class FaultExtension implements BeforeEachCallback, AfterEachCallback, Aft
     assumeTrue(cluster.whyNoPowerCuts().isEmpty(), cluster.whyNoPowerCuts());
   }
 
-  /** The disk of a node; skips the case where there is none. */
+  /** Returns the small disk of a node, or skips the test if it has none. */
   SmallDisk assumeSmallDisk(int node) {
     return cluster
         .disk(node)

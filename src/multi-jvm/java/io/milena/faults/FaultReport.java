@@ -8,10 +8,10 @@ import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.Locale;
 
-/** What the cases measured: rows of a table in {@code target/faults/report.md}. */
+/** Writes the measurements of the fault tests as table rows to {@code target/faults/report.md}. */
 final class FaultReport {
 
-  /** Where the cases leave their figures and what the nodes printed. */
+  /** The directory for the measurements and the nodes' output. */
   static final Path DIRECTORY = Path.of("target", "faults");
 
   private FaultReport() {}

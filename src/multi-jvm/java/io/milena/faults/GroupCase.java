@@ -13,12 +13,12 @@ import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.MemberDescription;
 
 /**
- * A fault of the node that coordinates a consumer group, while the group reads under load. Other
- * nodes lead what it reads, so that a gap is the coordinator's.
+ * A scenario in which a group coordinator fails while the group consumes under load. Other nodes
+ * lead the consumed partitions, so that any gap is caused by the coordinator.
  */
 final class GroupCase {
 
-  /** What happens to the coordinator, until it is back. */
+  /** Injects a fault into the coordinator and returns when it is running again. */
   interface Fault {
     void hit(int coordinator, FaultCase load) throws Exception;
   }
@@ -26,11 +26,11 @@ final class GroupCase {
   private GroupCase() {}
 
   /**
-   * Lets the fault happen. Afterwards every member is there as the one that it was, no committed
-   * offset was ever lower than before, and the group has processed all that was acknowledged.
+   * Injects the fault. Then verifies that every member has kept its identity, that no committed
+   * offset ever decreased, and that the group has processed all acknowledged records.
    *
-   * @param name the fault, in the words of the report
-   * @param clients settings of producer and consumers
+   * @param name the name of the fault in the report
+   * @param clients the settings of the producer and the consumers
    */
   static void run(String name, FaultCluster cluster, Map<String, String> clients, Fault fault)
       throws Exception {

@@ -22,8 +22,8 @@ import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.serialization.StringDeserializer;
 
 /**
- * Three stock consumers of one group that read a topic while faults happen, and commit after each
- * poll. A record that is given to the group twice without a rebalance in between is a violation.
+ * Three standard Kafka consumers in one group that read a topic during faults and commit after each
+ * poll. Delivering a record twice without a rebalance in between is a violation.
  */
 final class GroupReaders implements AutoCloseable {
 
@@ -35,7 +35,7 @@ final class GroupReaders implements AutoCloseable {
   private final List<Thread> members = new ArrayList<>();
   private volatile boolean stopped;
 
-  /** What the group has done of one partition. Guarded by itself. */
+  /** The group's progress in one partition. Guarded by its own monitor. */
   private static final class Processed {
     /** The group's generation in which each record was processed last, by offset. */
     final Map<Long, Integer> generations = new HashMap<>();
@@ -44,7 +44,7 @@ final class GroupReaders implements AutoCloseable {
     long lastNanos = System.nanoTime();
     long longestGapNanos;
 
-    /** Whether the record came a second time in one generation. */
+    /** Returns whether the record was delivered twice in one generation. */
     synchronized boolean isRepeated(long offset, int generation) {
       Integer before = generations.put(offset, generation);
       return before != null && before == generation;
@@ -63,7 +63,7 @@ final class GroupReaders implements AutoCloseable {
   }
 
   /**
-   * @param settings of the consumers, besides those that every case has
+   * @param settings additional consumer settings
    */
   GroupReaders(
       ClientAccess access,
@@ -120,7 +120,7 @@ final class GroupReaders implements AutoCloseable {
         processed.get(partition.partition()).committed();
       }
     } catch (CommitFailedException | RebalanceInProgressException | RetriableException passing) {
-      // Another member gets the records once more, or this one goes on later.
+      // Either another member receives the records again, or this one continues later.
     }
   }
 
@@ -130,7 +130,7 @@ final class GroupReaders implements AutoCloseable {
     }
   }
 
-  /** Waits until the group has committed something more in each partition, twice. */
+  /** Waits until the committed offset of each partition has advanced twice. */
   void awaitProgress() throws Exception {
     List<Long> before = processed.stream().map(Processed::commits).toList();
     for (int i = 0; i < before.size(); i++) {
@@ -141,7 +141,7 @@ final class GroupReaders implements AutoCloseable {
     }
   }
 
-  /** From now on gaps are measured; one that is under way counts from its beginning. */
+  /** Resets the longest gap. A gap that is in progress is measured from its start. */
   void measureGaps() {
     for (Processed partition : processed) {
       synchronized (partition) {
@@ -150,7 +150,7 @@ final class GroupReaders implements AutoCloseable {
     }
   }
 
-  /** The longest time between two commits of one partition. */
+  /** Returns the longest time between two commits of one partition. */
   Duration longestGap() {
     long longest = 0;
     for (Processed partition : processed) {
@@ -161,7 +161,7 @@ final class GroupReaders implements AutoCloseable {
     return Duration.ofNanos(longest);
   }
 
-  /** Waits until everything that was acknowledged has been processed, and says what went wrong. */
+  /** Waits until all acknowledged records have been processed, and returns the violations. */
   List<String> violations(AcknowledgedRecords load) throws Exception {
     for (int i = 0; i < processed.size(); i++) {
       Set<Long> acknowledged = new HashSet<>(load.acknowledgedIn(i).keySet());

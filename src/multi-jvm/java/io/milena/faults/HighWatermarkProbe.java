@@ -14,10 +14,7 @@ import org.apache.kafka.clients.admin.ListOffsetsResult;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.common.TopicPartition;
 
-/**
- * Asks for the latest offsets again and again while faults happen: none may be lower than one seen
- * before (KIP-207).
- */
+/** Polls the latest offsets during faults. They must never decrease (KIP-207). */
 final class HighWatermarkProbe implements AutoCloseable {
 
   private static final long INTERVAL_MS = 50;
@@ -48,7 +45,7 @@ final class HighWatermarkProbe implements AutoCloseable {
         TimeUnit.MILLISECONDS.sleep(INTERVAL_MS);
       }
     } catch (InterruptedException ended) {
-      // Nothing is left to ask.
+      // Nothing remains to be polled.
     }
   }
 
@@ -59,7 +56,7 @@ final class HighWatermarkProbe implements AutoCloseable {
         records.seeHighWatermark(
             answers.partitionResult(partition).get(30, TimeUnit.SECONDS).offset());
       } catch (ExecutionException | TimeoutException passing) {
-        // Nobody knows right now: that is what the faults are for.
+        // Failures are expected during faults.
       } catch (InterruptedException ended) {
         Thread.currentThread().interrupt();
       }

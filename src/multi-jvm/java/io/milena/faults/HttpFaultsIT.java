@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Readers and writers by HTTP, while nodes are killed. */
+/** Tests HTTP consumers and producers while nodes are killed. */
 @Timeout(600)
 class HttpFaultsIT {
 
@@ -36,7 +36,7 @@ class HttpFaultsIT {
 
   @Tag(WHOLE_LIST)
   @Test
-  void streamsGoOnWhenTheLeaderIsKilled() throws Exception {
+  void streamsContinueWhenTheLeaderIsKilled() throws Exception {
     FaultCluster cluster = CLUSTER.cluster();
     int leader = cluster.otherThan(List.of(cluster.metadataLeader()));
     List<Integer> others = cluster.others(leader);
@@ -47,7 +47,7 @@ class HttpFaultsIT {
         readers.add(new HttpReader(faults, cluster, Transport.SERVER_SENT_EVENTS, List.of(node)));
         readers.add(new HttpReader(faults, cluster, Transport.WEB_SOCKET, List.of(node)));
       }
-      // Its own node dies: it goes on at another.
+      // This reader's own node is killed, so it resumes on another.
       List<Integer> movesOn = List.of(leader, others.getFirst());
       readers.add(new HttpReader(faults, cluster, Transport.SERVER_SENT_EVENTS, movesOn));
       for (HttpReader reader : readers) {
@@ -75,7 +75,7 @@ class HttpFaultsIT {
     }
   }
 
-  /** The same batches are the same bytes at every node. */
+  /** The same batches are byte-identical on every node. */
   @Tag(WHOLE_LIST)
   @Test
   void aDownloadIsResumedAtAnotherNode() throws Exception {
@@ -89,14 +89,14 @@ class HttpFaultsIT {
     ByteArrayOutputStream got = new ByteArrayOutputStream();
     try (HttpClient http = cluster.access().httpClient()) {
       try (InputStream body = get(http, cluster, leader, path, 0).body()) {
-        // So much that it is under way, so little that most of it is still to come.
+        // Read enough for the download to be in progress, but leave most of it outstanding.
         got.write(body.readNBytes(1_000_000));
         cluster.node(leader).kill();
         for (int next = body.read(); next >= 0; next = body.read()) {
           got.write(next);
         }
       } catch (IOException cutOff) {
-        // What came until then counts.
+        // The bytes received so far are still valid.
       }
       int before = got.size();
       HttpResponse<InputStream> rest = get(http, cluster, follower, path, before);
@@ -116,10 +116,10 @@ class HttpFaultsIT {
     }
   }
 
-  /** Each node takes transactions, coordinates some and leads partitions of them. */
+  /** Each node accepts transactions, coordinates some and leads some of their partitions. */
   @Tag(WHOLE_LIST)
   @Test
-  void transactionsAreWholeWhicheverNodeIsKilled() throws Exception {
+  void transactionsAreAtomicWhicheverNodeIsKilled() throws Exception {
     FaultCluster cluster = CLUSTER.cluster();
     List<TopicPartition> partitions = new ArrayList<>();
     List<HttpTransactions> writers = new ArrayList<>();
@@ -186,7 +186,10 @@ class HttpFaultsIT {
     }
   }
 
-  /** Writes 100 MB, more than sockets hold, and waits until every node may serve all of it. */
+  /**
+   * Writes 100 MB, which exceeds the socket buffers, and waits until every node can serve all of
+   * it.
+   */
   private static long fill(FaultCluster cluster, TopicPartition partition) throws Exception {
     String value = "x".repeat(100_000);
     try (KafkaProducer<String, String> producer =

@@ -21,15 +21,15 @@ import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * Reads a topic from its beginning by HTTP while faults happen, as a browser does: when its
- * connection ends it comes again, at the next node of its list, with the id of the last event.
+ * Reads a topic from the beginning over HTTP during faults. Like a browser, it reconnects with the
+ * last event ID when its connection ends, using the next node in its list.
  */
 final class HttpReader implements AutoCloseable {
 
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final long PAUSE_MS = 50;
 
-  /** How the records come. */
+  /** The protocol that delivers the records. */
   enum Transport {
     SERVER_SENT_EVENTS,
     WEB_SOCKET
@@ -44,9 +44,9 @@ final class HttpReader implements AutoCloseable {
   private volatile boolean closed;
 
   /**
-   * Begins to read.
+   * Starts reading.
    *
-   * @param nodes the first to be asked, and where to go on when its connection ends
+   * @param nodes the node to connect to first, followed by the nodes to fail over to
    */
   HttpReader(FaultCase faults, FaultCluster cluster, Transport transport, List<Integer> nodes)
       throws Exception {
@@ -65,7 +65,7 @@ final class HttpReader implements AutoCloseable {
     }
   }
 
-  /** What was seen so far, by partition. */
+  /** Returns the records seen so far, by partition. */
   List<SeenRecords> seen() {
     return seen;
   }
@@ -113,14 +113,14 @@ final class HttpReader implements AutoCloseable {
         }
         TimeUnit.MILLISECONDS.sleep(PAUSE_MS);
       } catch (IOException gone) {
-        // Its node was killed: that is what the faults are for.
+        // Expected when the node is killed.
       } catch (InterruptedException end) {
         return;
       }
     }
   }
 
-  /** A socket at a node to which nothing happens stays open. */
+  /** Opens a WebSocket, which must stay open because its node is not affected by the fault. */
   private void openSocket() throws Exception {
     WebSocket.Listener listener =
         new WebSocket.Listener() {
@@ -158,7 +158,7 @@ final class HttpReader implements AutoCloseable {
         .get(60, TimeUnit.SECONDS);
   }
 
-  /** Its node was not touched, so that is a violation. */
+  /** Records a violation, because the connection's node was not affected by the fault. */
   private void ended(String how) {
     if (!closed) {
       seen.getFirst().violation("%s ended: %s", name, how);
@@ -171,7 +171,7 @@ final class HttpReader implements AutoCloseable {
     client.shutdownNow();
   }
 
-  /** With how many records it has of each partition. */
+  /** Returns a description that includes the number of records seen in each partition. */
   @Override
   public String toString() {
     return name

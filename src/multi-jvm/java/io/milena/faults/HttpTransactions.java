@@ -18,8 +18,9 @@ import java.util.stream.Collectors;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * Writes numbered transactions by HTTP at one node, while faults happen: each the record {@code
- * NODE:NUMBER} to every partition, and the number as an offset of the group {@code writer-NODE}.
+ * Writes numbered transactions over HTTP to one node during faults. Each writes the record {@code
+ * NODE:NUMBER} to every partition and commits the number as an offset of the group {@code
+ * writer-NODE}.
  */
 final class HttpTransactions implements AutoCloseable {
 
@@ -76,7 +77,7 @@ final class HttpTransactions implements AutoCloseable {
           violations.add(prefix + number + " was answered with " + answer.body());
         }
       } catch (IOException gone) {
-        // Its node was killed: it may count, or not.
+        // The node was killed, so the outcome is unknown.
       } catch (InterruptedException stop) {
         return;
       }
@@ -84,7 +85,7 @@ final class HttpTransactions implements AutoCloseable {
     }
   }
 
-  /** Waits until a number of further transactions is committed. */
+  /** Waits until {@code count} more transactions are committed. */
   void awaitAnother(int count) throws Exception {
     int until = committed.size() + count;
     Await.until(
@@ -96,22 +97,22 @@ final class HttpTransactions implements AutoCloseable {
     return committed.size();
   }
 
-  /** How many the node has refused, to be sent again. */
+  /** Returns the number of transactions that the node rejected with a retriable error. */
   int refusedCount() {
     return refused.size();
   }
 
-  /** The longest time that one took which was committed. */
+  /** Returns the longest duration of a committed transaction. */
   Duration longest() {
     return Duration.ofNanos(longestNanos);
   }
 
-  /** Answers that no fault explains. */
+  /** Returns the responses that no fault explains. */
   List<String> violations() {
     return List.copyOf(violations);
   }
 
-  /** Numbers of this writer's transactions among what was read of a partition, in that order. */
+  /** Returns the numbers of this writer's transactions in the given values, in order. */
   List<Integer> seen(List<String> values) {
     return values.stream()
         .filter(value -> value.startsWith(prefix))
@@ -119,7 +120,7 @@ final class HttpTransactions implements AutoCloseable {
         .toList();
   }
 
-  /** Compares what was read of a partition with what the node has answered. */
+  /** Compares the values read from a partition with the node's responses. */
   List<String> violations(String where, List<String> values) {
     List<Integer> seen = seen(values);
     List<String> violations = new ArrayList<>();

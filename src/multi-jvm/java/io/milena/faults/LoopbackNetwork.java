@@ -5,7 +5,7 @@ import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
 
-/** All nodes on the loopback interface: nothing can be cut. */
+/** Runs all nodes on the loopback interface, which does not support network partitions. */
 final class LoopbackNetwork implements ClusterNetwork {
 
   private final Map<Integer, Place> places = new HashMap<>();
@@ -37,11 +37,11 @@ final class LoopbackNetwork implements ClusterNetwork {
 
   @Override
   public void heal() {
-    // Nothing was cut.
+    // There are no network partitions to remove.
   }
 
   @Override
   public void close() {
-    // Nothing was made.
+    // There are no resources to release.
   }
 }

@@ -9,10 +9,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A network namespace for each node, on a bridge in the namespace of the clients. Every neighbour
- * entry is permanent; a cut replaces one by an address that nobody has, so that packets of one
- * direction vanish as they do on a broken link: no reset, no error, and nothing but {@code ip} is
- * needed.
+ * Runs each node in its own network namespace, attached to a bridge in the clients' namespace. All
+ * neighbor entries are permanent. A network partition replaces one with an unused address, so that
+ * packets in one direction are dropped without a reset or an error, as on a broken link. Only the
+ * {@code ip} command is required.
  */
 final class NamespaceNetwork implements ClusterNetwork {
 
@@ -33,9 +33,9 @@ final class NamespaceNetwork implements ClusterNetwork {
   }
 
   /**
-   * Makes one.
+   * Creates the network.
    *
-   * @throws IOException where that is not allowed or {@code ip} is not there
+   * @throws IOException if that is not permitted or {@code ip} is not installed
    */
   static NamespaceNetwork create(int nodes) throws IOException {
     removeLeftOvers();
@@ -49,7 +49,7 @@ final class NamespaceNetwork implements ClusterNetwork {
     return network;
   }
 
-  /** What a test run that was killed has left: names carry the pid of the run. */
+  /** Removes the leftovers of killed test runs, whose names contain the PID of the run. */
   private static void removeLeftOvers() throws IOException {
     Path all = Path.of("/run/netns");
     if (!Files.isDirectory(all)) {
@@ -92,7 +92,7 @@ final class NamespaceNetwork implements ClusterNetwork {
     return name + "-" + node;
   }
 
-  /** The address of a node, or of the clients. */
+  /** Returns the IP address of a node or of the clients. */
   String ip(int member) {
     return subnet + (member == CLIENTS ? 254 : member);
   }
@@ -156,7 +156,7 @@ final class NamespaceNetwork implements ClusterNetwork {
     try {
       run(command);
     } catch (IOException notThere) {
-      // It was to go anyway.
+      // Ignore failures during cleanup.
     }
   }
 

@@ -15,12 +15,15 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Cuts are silent, one-way, and end. Skipped where namespaces are not allowed. */
+/**
+ * Verifies that network partitions are silent, one-way and reversible. Skipped if namespaces are
+ * not permitted.
+ */
 @Timeout(60)
 class NamespaceNetworkTest {
 
   @Test
-  void aCutLosesOneDirectionOnly() throws Exception {
+  void partitionDropsPacketsInOneDirectionOnly() throws Exception {
     try (NamespaceNetwork network = createOrSkip();
         DatagramSocket clients =
             new DatagramSocket(new InetSocketAddress(network.ip(ClusterNetwork.CLIENTS), 0))) {

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Silent cuts between nodes of three, and between nodes and clients, under load. */
+/** Tests silent network partitions under load, among three nodes and between nodes and clients. */
 @Timeout(900)
 @Tag(WHOLE_LIST)
 class NetworkFaultsIT {
@@ -24,7 +24,7 @@ class NetworkFaultsIT {
 
   @RegisterExtension static final FaultExtension CLUSTER = new FaultExtension(3, Disks.REAL);
 
-  /** Who is cut off, named by what it is while it is. */
+  /** The role of the isolated node at the time of the fault. */
   enum Victim {
     LEADER("a leader"),
     BOTH("a node that is both"),
@@ -39,25 +39,25 @@ class NetworkFaultsIT {
 
   @ParameterizedTest
   @EnumSource
-  void fromTheOtherNodes(Victim victim) throws Exception {
+  void isolatedFromOtherNodes(Victim victim) throws Exception {
     cut(victim, "cut off from the other nodes", true, true, false);
   }
 
   @ParameterizedTest
   @EnumSource
-  void fromNodesAndClients(Victim victim) throws Exception {
+  void isolatedFromNodesAndClients(Victim victim) throws Exception {
     cut(victim, "cut off from nodes and clients", true, true, true);
   }
 
   @ParameterizedTest
   @EnumSource
-  void heardByNoNode(Victim victim) throws Exception {
+  void cannotSendToOtherNodes(Victim victim) throws Exception {
     cut(victim, "cannot be heard by the other nodes", true, false, false);
   }
 
   @ParameterizedTest
   @EnumSource
-  void hearsNoNode(Victim victim) throws Exception {
+  void cannotReceiveFromOtherNodes(Victim victim) throws Exception {
     cut(victim, "cannot hear the other nodes", false, true, false);
   }
 

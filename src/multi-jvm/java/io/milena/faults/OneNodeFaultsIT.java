@@ -34,7 +34,9 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Faults of a node that is alone, while an idempotent producer writes and a reader reads. */
+/**
+ * Tests faults of a single-node cluster while an idempotent producer writes and a consumer reads.
+ */
 @Timeout(900)
 class OneNodeFaultsIT {
 
@@ -46,7 +48,7 @@ class OneNodeFaultsIT {
   @RegisterExtension static final FaultExtension CLUSTER = new FaultExtension(1, Disks.SMALL);
 
   @Test
-  void pausedShortly() throws Exception {
+  void pausedBriefly() throws Exception {
     paused(1);
   }
 
@@ -76,7 +78,7 @@ class OneNodeFaultsIT {
     }
   }
 
-  /** Also while it starts, opens its logs and recovers them. */
+  /** Includes kills during startup, while the node opens and recovers its logs. */
   @Tag(WHOLE_LIST)
   @Test
   void killedAtAnyMoment() throws Exception {
@@ -126,7 +128,7 @@ class OneNodeFaultsIT {
         FaultCase.begin("one node: disk full, kill -9, space again, started", cluster, NODE)) {
       AcknowledgedRecords load = faults.load();
       disk.fill();
-      // What is left of the pages that files have is used up first.
+      // The free space in the files' allocated pages is used up first.
       Await.until(() -> load.retries() > 0, "the producer is refused");
       cluster.node(NODE).kill();
       disk.free();
@@ -151,8 +153,8 @@ class OneNodeFaultsIT {
   }
 
   /**
-   * What one bit costs: its batch, of which readers are told, and nothing else. There is no other
-   * replica to heal from.
+   * A flipped bit loses only its batch, and consumers get an error for it. There is no other
+   * replica to repair from.
    */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
@@ -199,7 +201,7 @@ class OneNodeFaultsIT {
     }
   }
 
-  /** Reads a partition; the damaged batch is refused and stepped over. */
+  /** Reads a partition and skips the corrupt batch, whose fetch is rejected. */
   private static SeenRecords readAround(
       FaultCluster cluster, TopicPartition partition, Damage damage) throws Exception {
     SeenRecords seen = new SeenRecords("reader");

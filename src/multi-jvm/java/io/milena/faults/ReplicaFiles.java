@@ -17,7 +17,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.record.internal.FileLogInputStream.FileChannelRecordBatch;
 import org.apache.kafka.common.record.internal.FileRecords;
 
-/** The segment files of one replica, read beside the node that owns them. */
+/** The segment files of one replica, read directly from outside the node that owns them. */
 final class ReplicaFiles {
 
   private final Path directory;
@@ -47,7 +47,8 @@ final class ReplicaFiles {
   }
 
   /**
-   * Flips a bit in the last byte of a batch in the middle of a segment; its first and next offset.
+   * Flips a bit in the last byte of a batch in the middle of a segment, and returns the batch's
+   * offset range.
    */
   static Damage damage(Path segment) throws IOException {
     try (FileRecords records = FileRecords.open(segment.toFile(), false);
@@ -68,9 +69,9 @@ final class ReplicaFiles {
   }
 
   /**
-   * A batch that is not what it was.
+   * The offset range of a corrupted batch.
    *
-   * @param nextOffset exclusive
+   * @param nextOffset the end of the range, exclusive
    */
   record Damage(long baseOffset, long nextOffset) {}
 
@@ -79,15 +80,15 @@ final class ReplicaFiles {
     return directory.toString();
   }
 
-  /** First offset behind the last whole batch; 0 without one. */
+  /** Returns the offset after the last complete batch, or 0 if there is none. */
   long endOffset() throws IOException {
     NavigableMap<Long, Batch> batches = batches(Long.MAX_VALUE);
     return batches.isEmpty() ? 0 : batches.lastEntry().getValue().nextOffset();
   }
 
   /**
-   * Where two replicas differ below an offset, batch by batch and byte by byte; empty if nowhere.
-   * Segments may be rolled at other offsets.
+   * Compares the bytes of two replicas batch by batch below an offset, and returns the differences.
+   * The replicas may have rolled their segments at different offsets.
    */
   static List<String> differences(
       String name, ReplicaFiles first, ReplicaFiles second, long belowOffset) throws IOException {
@@ -111,7 +112,7 @@ final class ReplicaFiles {
     return differences;
   }
 
-  /** Enough of a batch to tell whether two are the same bytes. */
+  /** A fingerprint for checking whether two batches are byte-identical. */
   private record Batch(long nextOffset, int leaderEpoch, int sizeBytes, long crcOfAllBytes) {}
 
   private NavigableMap<Long, Batch> batches(long belowOffset) throws IOException {
@@ -139,7 +140,7 @@ final class ReplicaFiles {
   private static long crc(FileChannel channel, FileChannelRecordBatch batch) throws IOException {
     ByteBuffer bytes = ByteBuffer.allocate(batch.sizeInBytes());
     while (bytes.hasRemaining() && channel.read(bytes, batch.position() + bytes.position()) > 0) {
-      // A read may give less than was asked for.
+      // A read may return fewer bytes than requested.
     }
     CRC32C crc = new CRC32C();
     crc.update(bytes.flip());

@@ -30,8 +30,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Schemas are registered at every node, and used at once in a topic that validates, while the
- * leaders of {@code _schemas} are killed.
+ * Registers schemas on every node and immediately uses them in a topic with schema validation,
+ * while the leaders of {@code _schemas} are killed.
  */
 @Tag(WHOLE_LIST)
 @Timeout(600)
@@ -47,7 +47,7 @@ class SchemaFaultsIT {
   private volatile boolean isDone;
 
   @Test
-  void noSchemaIsLostNoIdIsGivenTwiceAndNoValidRecordIsRefused() throws Exception {
+  void noSchemaIsLostNoIdIsAssignedTwiceAndNoValidRecordIsRejected() throws Exception {
     FaultCluster cluster = CLUSTER.cluster();
     cluster.createTopic(
         TOPIC,
@@ -99,7 +99,7 @@ class SchemaFaultsIT {
     Await.until(() -> acknowledged.size() > before + 20, "more schemas are registered");
   }
 
-  /** Returns the offsets that its records were told. */
+  /** Returns the offsets at which the records were acknowledged. */
   private List<Long> write(FaultCluster cluster, String address) throws Exception {
     List<Future<RecordMetadata>> sent = new ArrayList<>();
     try (var producer =
@@ -140,7 +140,10 @@ class SchemaFaultsIT {
     return CLUSTER.cluster().access().request(address + path);
   }
 
-  /** Again where stock clients would: while the node is gone, or says so. */
+  /**
+   * Sends a request and retries as standard clients would, while the node is down or reports that
+   * it is unavailable.
+   */
   private String send(HttpRequest.Builder request) throws Exception {
     AtomicReference<HttpResponse<String>> answer = new AtomicReference<>();
     Await.until(

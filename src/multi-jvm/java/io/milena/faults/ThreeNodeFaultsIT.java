@@ -18,7 +18,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Nodes of three that are killed, stand still, stop and start under load. */
+/** Tests a three-node cluster whose nodes are killed, paused, stopped and started under load. */
 @Timeout(900)
 class ThreeNodeFaultsIT {
 
@@ -92,8 +92,9 @@ class ThreeNodeFaultsIT {
   }
 
   /**
-   * A node that starts goes through the metadata's past, in which its replicas are elsewhere: it
-   * removed their logs. With one node at a time nobody noticed, as the others had copies.
+   * Regression test: a starting node replayed old metadata in which its replicas were assigned
+   * elsewhere, and deleted their logs. Restarting one node at a time hid the bug, because the
+   * others had copies.
    */
   @Test
   void allKilledAtOnce() throws Exception {
@@ -168,7 +169,7 @@ class ThreeNodeFaultsIT {
     }
   }
 
-  /** Without either of the two nothing can be acknowledged, nor decided. */
+  /** While both nodes are unavailable, neither records nor metadata changes can be committed. */
   @Tag(WHOLE_LIST)
   @Test
   void leaderPausedWhileAnotherIsDown() throws Exception {
@@ -186,7 +187,10 @@ class ThreeNodeFaultsIT {
     }
   }
 
-  /** Clients wait until all are back; what counts is how fast they stop, and what they find. */
+  /**
+   * Clients wait until all nodes are back. This checks how fast the nodes stop and what data they
+   * have afterwards.
+   */
   @Tag(WHOLE_LIST)
   @Test
   void allStoppedAtOnce() throws Exception {

@@ -93,7 +93,7 @@ final class TransactionalFeed implements AutoCloseable {
       toCommit = false;
     }
     if (!toCommit) {
-      producer.abortTransaction(); // Where it cannot go on, this fails, too.
+      producer.abortTransaction(); // After a fatal error, this fails too.
       aborted.add(number);
     }
     long now = System.nanoTime();
@@ -101,12 +101,12 @@ final class TransactionalFeed implements AutoCloseable {
     lastEndNanos = now;
   }
 
-  /** Forgets the gaps until now. */
+  /** Resets the longest gap. */
   void measureGaps() {
     longestGapNanos = 0;
   }
 
-  /** The longest time between the ends of two transactions. */
+  /** Returns the longest time between the ends of two transactions. */
   Duration longestGap() {
     return Duration.ofNanos(longestGapNanos);
   }
@@ -115,20 +115,20 @@ final class TransactionalFeed implements AutoCloseable {
     return committed.size();
   }
 
-  /** How often the producer could not go on, and another took its place. */
+  /** Returns how often the producer was replaced after a fatal error. */
   int restarts() {
     return restarts;
   }
 
-  /** Waits until a number of further transactions is committed. */
+  /** Waits until {@code count} more transactions are committed. */
   void awaitAnother(int count) throws Exception {
     int until = committed.size() + count;
     Await.until(() -> committed.size() >= until, count + " further transactions are committed");
   }
 
   /**
-   * Compares what is in a partition with what was written. A transaction of which the producer
-   * never heard whether it counts may be there, but whole.
+   * Compares the values in a partition with those written. A transaction whose outcome the producer
+   * never learned may be present, but only in full.
    */
   List<String> violations(String where, List<String> values) {
     List<String> violations = new ArrayList<>();
@@ -156,7 +156,7 @@ final class TransactionalFeed implements AutoCloseable {
     return violations;
   }
 
-  /** Where two lists differ first, with what comes next in both. */
+  /** Describes the first difference between two lists, with the elements that follow in each. */
   static String firstDifference(List<String> expected, List<String> values) {
     int at = 0;
     while (at < Math.min(expected.size(), values.size())

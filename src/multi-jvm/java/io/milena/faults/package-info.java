@@ -1,6 +1,6 @@
 /**
- * Faults in a cluster of real node processes under load, and the checker that compares what was
- * acknowledged with what is read.
+ * Fault injection tests for a cluster of real node processes under load, and the checkers that
+ * compare acknowledged records with consumed records.
  */
 @org.jspecify.annotations.NullMarked
 package io.milena.faults;

@@ -43,7 +43,7 @@ class AclEndpointTest {
   }
 
   @Test
-  void whatIsMissingIsTold() throws Exception {
+  void reportsWhatIsMissing() throws Exception {
     try (TestNode node = start("User:ANONYMOUS;User:root");
         HttpClients http = new HttpClients(node.http())) {
       JsonNode denied = Answers.JSON.readTree(http.get(QUESTION).body());
@@ -97,7 +97,7 @@ class AclEndpointTest {
   }
 
   @Test
-  void usersAndRulesThatAreMadeByHttpHoldUntilTheyAreDeleted() throws Exception {
+  void usersAndAclsCreatedOverHttpApplyUntilDeleted() throws Exception {
     try (TestNode node = start("User:ANONYMOUS");
         HttpClients http = new HttpClients(node.http())) {
       String json = "application/json";
@@ -142,7 +142,7 @@ class AclEndpointTest {
   }
 
   @Test
-  void whoMayNotSeeTheRulesIsToldNothing() throws Exception {
+  void hidesAclsFromUnauthorizedUsers() throws Exception {
     try (TestNode node = start("User:root");
         HttpClients http = new HttpClients(node.http())) {
       assertThat(http.get(QUESTION).statusCode()).isEqualTo(401);

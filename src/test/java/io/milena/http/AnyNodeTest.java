@@ -42,7 +42,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three nodes: whichever is asked serves what others have, also while one of them goes. */
+/** Verifies that each of three nodes serves data held by the others, even while one node stops. */
 @Timeout(240)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class AnyNodeTest {
@@ -115,7 +115,7 @@ class AnyNodeTest {
 
   @Test
   @Order(1)
-  void everyNodeTakesAndGivesRecordsOfEveryPartition() throws Exception {
+  void everyNodeProducesToAndConsumesFromEveryPartition() throws Exception {
     List<String> sent = new ArrayList<>();
     for (int node = 1; node <= 3; node++) {
       for (int partition = 0; partition < 3; partition++) {
@@ -131,7 +131,7 @@ class AnyNodeTest {
       }
       assertThat(got).containsExactlyInAnyOrderElementsOf(sent);
       assertThat(each.get(stream.replace("earliest", "1")).body().lines()).hasSize(6);
-      // Partition 1 ends before the position: it is not what the reader had read.
+      // Partition 1 ends before the position, so it is not the log that the reader had read.
       assertThat(each.get(stream + "&position=single:0=3,1=9,2=2").body().lines()).hasSize(4);
       assertThat(each.get("/topics/single/partitions/1/offsets").body())
           .isEqualTo("{\"beginning_offset\":0,\"end_offset\":3}");
@@ -205,7 +205,7 @@ class AnyNodeTest {
 
   @Test
   @Order(4)
-  void theLagOfAGroupIsToldOnceWhoeverLeadsThePartition() throws Exception {
+  void reportsGroupLagOnceRegardlessOfLeader() throws Exception {
     List<String> expected = new ArrayList<>();
     try (Admin admin = nodes.get(1).admin()) {
       for (int i = 0; i < 6; i++) {
@@ -268,7 +268,9 @@ class AnyNodeTest {
     }
   }
 
-  /** Of groups that are late, of every node: group, partition and value. */
+  /**
+   * Returns the group, partition and value of each lag metric of the late groups, from all nodes.
+   */
   private static List<String> lags(String metric) throws Exception {
     Pattern sample =
         Pattern.compile(metric + "\\{group=\"(late-.)\",partition=\"(.)\",topic=\"single\"} (.*)");
@@ -282,7 +284,7 @@ class AnyNodeTest {
     return lags;
   }
 
-  /** Values of a stream, as they come. */
+  /** Returns a list that receives a stream's values as they arrive. */
   private static List<String> follow(int node, String type) throws Exception {
     return follow(node, type, "double&from=earliest");
   }
@@ -329,7 +331,7 @@ class AnyNodeTest {
               }
             }
           } catch (IOException ended) {
-            // What it got until then counts.
+            // The values received so far are still valid.
           }
         });
     return values;
@@ -345,7 +347,7 @@ class AnyNodeTest {
 
   @Test
   @Order(6)
-  void streamsGoOnWithoutGapOrDuplicateWhenTheLeaderGoes() throws Exception {
+  void streamsContinueWithoutGapOrDuplicateWhenLeaderStops() throws Exception {
     // Node 3 has no replica; node 2 has the other one.
     List<List<String>> streams =
         List.of(
@@ -361,7 +363,7 @@ class AnyNodeTest {
     }
     Thread stopping = Thread.ofVirtual().start(() -> nodes.remove(1).close());
     for (int i = 50; i < 150; i++) {
-      // Never refused, and never written twice.
+      // No record is rejected or written twice.
       assertThat(produce(i % 2 == 0 ? 3 : 2, "double", 0, "value-" + i)).isEqualTo(i);
     }
     stopping.join();
@@ -414,7 +416,7 @@ class AnyNodeTest {
           "the consumer has " + sent);
       HttpClients.until(() -> streamed.containsAll(sent), "the stream has " + sent);
     }
-    // Of groups that the lost node coordinated the others tell it.
+    // The other nodes report the lag of groups that the lost node coordinated.
     HttpClients.until(
         () ->
             lags("milena_group_lag_records").stream()

@@ -18,8 +18,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The OpenAPI document, held against what tests send and are answered: status, media type and every
- * field have to be in it. A field that it does not name is an error, too.
+ * Validates the requests and responses of tests against the OpenAPI document. The status, the media
+ * type and every field must be documented.
  */
 final class ApiDocument {
 
@@ -52,9 +52,10 @@ final class ApiDocument {
   }
 
   /**
-   * Checks one exchange. What nothing is served at is in no document.
+   * Validates one request and its response. Paths that are not served are not documented.
    *
-   * @param sent body of the request, checked where the answer is no error; null for none
+   * @param sent the request body, which is validated unless the response is an error; null if there
+   *     is none
    */
   void check(String method, @Nullable String sent, HttpResponse<String> answer) throws IOException {
     JsonNode operation = operation(method, answer.uri().getRawPath());
@@ -87,12 +88,15 @@ final class ApiDocument {
     }
   }
 
-  /** A stream of records may turn out to be none, and is refused in an answer that has begun. */
+  /**
+   * Returns whether the body is JSON. A malformed record stream is rejected after the response has
+   * started.
+   */
   private static boolean isJson(String sent) {
     return sent.startsWith("{");
   }
 
-  /** The first that fits, what has no variables before what has. */
+  /** Returns the first matching operation, preferring paths without variables. */
   private @Nullable JsonNode operation(String method, String path) {
     List<JsonNode> fitting = new ArrayList<>();
     document
@@ -112,7 +116,7 @@ final class ApiDocument {
     return node.has("$ref") ? document.at(node.path("$ref").asText().substring(1)) : node;
   }
 
-  /** Checks every value of a body: some are streams of them. */
+  /** Validates every value in a body, which may be a stream of values. */
   private void validate(JsonNode schema, String type, String body, String what) throws IOException {
     if (!type.contains("json")) {
       return;

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** Memory that bodies have together. */
+/** Tests the memory limit that request bodies share. */
 class BodiesTest {
 
   private static final int BUDGET_BYTES = 1_000_000;
@@ -46,7 +46,7 @@ class BodiesTest {
     system.getWhenTerminated().toCompletableFuture().get(60, TimeUnit.SECONDS);
   }
 
-  /** A request whose body does not say its length. */
+  /** Returns a request whose body has no declared length. */
   private static Exchange chunked(Source<ByteString, ?> body) {
     HttpRequest request =
         HttpRequest.POST("/").withEntity(HttpEntities.create(ContentTypes.APPLICATION_JSON, body));
@@ -84,11 +84,9 @@ class BodiesTest {
     return catchThrowableOfType(HttpFailure.class, call).status();
   }
 
-  /**
-   * Each becomes some three times as much: had they grown together, none would have got through.
-   */
+  /** Each body takes about three times its size. If all grew concurrently, none would complete. */
   @Test
-  void ofSeveralLargeBodiesThoseThatFitAreTaken() throws Exception {
+  void acceptsThoseLargeBodiesThatFit() throws Exception {
     int mebibyte = 1024 * 1024;
     Bodies twelve = new Bodies(16 * mebibyte, LONG);
     List<Body> begun = new ArrayList<>();
@@ -106,7 +104,7 @@ class BodiesTest {
   }
 
   @Test
-  void aBodyCountsUntilItsRequestIsAnswered() throws Exception {
+  void bodyCountsUntilResponseIsSent() throws Exception {
     Exchange first = chunked(Source.single(bytes(400_000)));
     assertThat(read(first)).isEqualTo(400_000);
     assertThat(read(chunked(Source.single(bytes(100_000))))).isEqualTo(100_000);
@@ -119,7 +117,7 @@ class BodiesTest {
   }
 
   @Test
-  void oneThatDoesNotSayItsLengthHasWhatItNeeds() throws Exception {
+  void chunkedBodyReservesOnlyWhatItNeeds() throws Exception {
     List<CompletableFuture<Body>> open = new ArrayList<>();
     for (int i = 0; i < 100; i++) {
       Source<ByteString, ?> unfinished = Source.single(bytes(1_000)).concat(Source.maybe());
@@ -130,7 +128,7 @@ class BodiesTest {
   }
 
   @Test
-  void recordsCountUntilTheirRequestIsAnswered() throws Exception {
+  void recordsCountUntilResponseIsSent() throws Exception {
     Exchange first = chunked(Source.single(bytes(1_000)));
     Body records = body(bodies, first);
     for (int i = 0; i < 998; i++) {
@@ -143,7 +141,7 @@ class BodiesTest {
   }
 
   @Test
-  void aBodyHasNotTooManyRecords() throws Exception {
+  void limitsRecordsPerBody() throws Exception {
     Body records = body(bodies, chunked(Source.single(bytes(1_000))));
     for (int i = 0; i < Body.RECORDS_MAX; i++) {
       records.addRecord(1);
@@ -152,7 +150,7 @@ class BodiesTest {
   }
 
   @Test
-  void smallOnesHaveRoomBesidesLargeOnes() throws Exception {
+  void smallBodiesFitAlongsideLargeOnes() throws Exception {
     int mebibyte = 1024 * 1024;
     Bodies four = new Bodies(4 * mebibyte, LONG);
     Body large = body(four, chunked(Source.single(bytes(mebibyte / 2 * 3))));
@@ -164,7 +162,7 @@ class BodiesTest {
   }
 
   @Test
-  void aStalledOneIsDropped() {
+  void dropsStalledBody() {
     Bodies impatient = new Bodies(BUDGET_BYTES, Duration.ofMillis(20));
     Source<ByteString, ?> stalled = Source.single(bytes(1_000)).concat(Source.maybe());
     assertThatThrownBy(() -> body(impatient, chunked(stalled)))
@@ -172,7 +170,7 @@ class BodiesTest {
   }
 
   @Test
-  void aStreamedOneHasWhatIsNotDoneYet() {
+  void streamedBodyReservesOnlyUnprocessedBytes() {
     StreamedBody endless = bodies.streamed();
     for (int i = 0; i < 100_000; i++) {
       endless.came(bytes(101));

@@ -31,7 +31,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Pages of records, and sending them again: partition 0 lies on the node that is asked, 1 not. */
+/**
+ * Tests paging through records and resending them. Partition 0 is on the queried node, and
+ * partition 1 is not.
+ */
 @Timeout(240)
 class BrowsingTest {
 
@@ -205,7 +208,7 @@ class BrowsingTest {
   }
 
   @Test
-  void pagesBeginWhereTheyAreToldAndAStreamGoesOnAtTheirEnd() throws Exception {
+  void pagesStartAtRequestedPositionAndStreamResumesAtTheirEnd() throws Exception {
     assertThat(values("timed")).isEmpty();
     for (int i = 0; i < 6; i++) {
       send("timed", i % 2, 1000 + i, Utils.utf8("" + i));
@@ -234,7 +237,7 @@ class BrowsingTest {
   }
 
   @Test
-  void textIsCutAtACharacterAndBytesStayBytes() throws Exception {
+  void truncatesTextAtCharacterBoundaryAndPreservesBytes() throws Exception {
     send("long", 0, 1, Utils.utf8("😀😀 end"));
     send("long", 0, 2, new byte[] {'a', 'a', 'a', 'a', 'a', 'a', -1});
     List<JsonNode> records = all("long&cut=6");
@@ -246,7 +249,7 @@ class BrowsingTest {
   }
 
   @Test
-  void whatASchemaHasEncodedIsShownAndFilteredAsJson() throws Exception {
+  void showsAndFiltersSchemaEncodedRecordsAsJson() throws Exception {
     String schema = "{'type': 'record', 'name': 'A', 'fields': [{'name': 'n', 'type': 'long'}]}";
     json(
         http.send(
@@ -283,7 +286,7 @@ class BrowsingTest {
   }
 
   @Test
-  void deadLettersGoBackWithoutTheirHeadersAndOthersAreToldWhyNot() throws Exception {
+  void resendsDeadLettersWithoutTheirHeadersAndExplainsRejections() throws Exception {
     send(
         "dead",
         1,

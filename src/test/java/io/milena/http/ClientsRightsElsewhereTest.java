@@ -29,7 +29,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a node asks of others for a client, it asks by that client's rights. */
+/**
+ * Verifies that requests which a node forwards for a client are authorized with that client's
+ * permissions.
+ */
 @Timeout(240)
 class ClientsRightsElsewhereTest {
 
@@ -84,7 +87,7 @@ class ClientsRightsElsewhereTest {
   }
 
   @Test
-  void anotherNodeChecksTheRightsOfTheClientAndNotOfTheNodeThatAsks() throws Exception {
+  void remoteNodeAuthorizesClientInsteadOfForwardingNode() throws Exception {
     String configs =
         "/v3/clusters/%s/brokers/2/configs".formatted(admin.describeCluster().clusterId().get());
     assertThat(get(configs).statusCode()).isEqualTo(403);
@@ -93,7 +96,7 @@ class ClientsRightsElsewhereTest {
   }
 
   @Test
-  void aStreamThatOutlivesALeaderEndsWithItsRight() throws Exception {
+  void streamEndsOnRevokedPermissionAfterLeaderChange() throws Exception {
     admin.createTopics(List.of(new NewTopic("far", Map.of(0, List.of(2, 3))))).all().get();
     AclBinding rule = allow(AclOperation.READ, ResourceType.TOPIC, "far");
     HttpClients.until(() -> get("/topics").body().contains("far"), "node 1 knows the topic");

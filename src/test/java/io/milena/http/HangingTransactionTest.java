@@ -20,7 +20,7 @@ class HangingTransactionTest {
   @TempDir Path data;
 
   @Test
-  void whoKeepsCommittedReadersWaitingIsShown() throws Exception {
+  void showsTransactionThatBlocksReadCommittedConsumers() throws Exception {
     try (TestNode node = TestNode.start(data, HangingTransaction.SETTINGS)) {
       HangingTransaction.begin(node);
     }

@@ -19,8 +19,8 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the tests of the HTTP port ask it with. Whatever is read as text is held against the OpenAPI
- * document.
+ * The HTTP client for tests of the HTTP port. Every response that is read as text is validated
+ * against the OpenAPI document.
  */
 public final class HttpClients implements AutoCloseable {
 
@@ -38,7 +38,7 @@ public final class HttpClients implements AutoCloseable {
   }
 
   /**
-   * @param encryption whom to trust, and as whom to come; null for the JVM's own
+   * @param encryption the trusted CAs and the client certificate, or null for the JVM's defaults
    */
   HttpClients(String base, @Nullable SSLContext encryption) {
     this.base = base;
@@ -51,7 +51,7 @@ public final class HttpClients implements AutoCloseable {
     return HttpRequest.newBuilder(URI.create(base + path)).timeout(TIMEOUT);
   }
 
-  /** The request with a login by password. */
+  /** Adds password authentication to a request. */
   public static HttpRequest.Builder as(String user, String password, HttpRequest.Builder request) {
     byte[] login = (user + ":" + password).getBytes(StandardCharsets.UTF_8);
     return request.header("Authorization", "Basic " + Base64.getEncoder().encodeToString(login));
@@ -88,7 +88,7 @@ public final class HttpClients implements AutoCloseable {
     return client;
   }
 
-  /** A connection of which the test writes every byte. */
+  /** Opens a raw socket, to which the test writes the request bytes itself. */
   Socket raw() throws IOException {
     URI uri = URI.create(base);
     Socket socket = new Socket();
@@ -103,7 +103,7 @@ public final class HttpClients implements AutoCloseable {
     out.flush();
   }
 
-  /** Everything until the peer closes. */
+  /** Reads until the peer closes the connection. */
   static String readAll(Socket socket) throws IOException {
     return new String(socket.getInputStream().readAllBytes(), StandardCharsets.ISO_8859_1);
   }
@@ -119,7 +119,7 @@ public final class HttpClients implements AutoCloseable {
     }
   }
 
-  /** Also ends what never ends by itself. */
+  /** Closes the client, including any open streams. */
   @Override
   public void close() {
     client.shutdownNow();

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
-/** The HTTP port of a node whose Kafka listener asks for logins. */
+/** Tests the HTTP port of a node whose Kafka listener requires authentication. */
 @Timeout(120)
 class HttpLoginsTest {
 
@@ -83,7 +83,7 @@ class HttpLoginsTest {
   }
 
   @Test
-  void nothingButHealthAndTheConsolesFilesIsServedWithoutALogin() throws Exception {
+  void servesOnlyHealthAndConsoleFilesWithoutAuthentication() throws Exception {
     List<String> open =
         List.of(
             "GET /", "GET /health", "GET /health/live", "GET /health/ready", "GET /openapi.json");
@@ -106,14 +106,14 @@ class HttpLoginsTest {
   }
 
   @Test
-  void aPasswordIsThatOfTheKafkaListeners() throws Exception {
+  void usesSamePasswordsAsKafkaListeners() throws Exception {
     assertThat(send(HttpClients.as("ana", "sécret", http.request(BROKERS))).statusCode())
         .isEqualTo(200);
     assertThat(send(HttpClients.as("ana", "secret", http.request(BROKERS))).statusCode())
         .isEqualTo(401);
     assertThat(send(HttpClients.as("bob", "sécret", http.request(BROKERS))).statusCode())
         .isEqualTo(401);
-    // On a connection that has just had a right one.
+    // Reuse a connection that has just sent a correct password.
     assertThat(send(HttpClients.as("ana", "sécret", http.request(BROKERS))).statusCode())
         .isEqualTo(200);
     assertThat(send(http.request(BROKERS)).statusCode()).isEqualTo(401);
@@ -132,7 +132,7 @@ class HttpLoginsTest {
   }
 
   @Test
-  void theLogNamesWhoWasRefusedAndNoSecret() throws Exception {
+  void logsRejectedUserButNoSecret() throws Exception {
     Logger logger = (Logger) LoggerFactory.getLogger("io.milena.wire");
     ListAppender<ILoggingEvent> lines = new ListAppender<>();
     lines.start();
@@ -163,7 +163,7 @@ class HttpLoginsTest {
   }
 
   @Test
-  void aCookieIsNoLogin() throws Exception {
+  void cookieDoesNotAuthenticate() throws Exception {
     HttpResponse<String> answer = send(HttpClients.as("ana", "sécret", http.request(BROKERS)));
     assertThat(answer.headers().firstValue("Set-Cookie")).isEmpty();
     String login = Base64.getEncoder().encodeToString("ana:sécret".getBytes());
@@ -172,9 +172,9 @@ class HttpLoginsTest {
     assertThat(send(request).statusCode()).isEqualTo(401);
   }
 
-  /** A browser that knows a login adds it to whatever any page asks. */
+  /** A browser adds cached credentials to the requests of any page. */
   @Test
-  void onlyPagesThatAreNamedUseALogin() throws Exception {
+  void onlyConfiguredOriginsMayUseCredentials() throws Exception {
     HttpResponse<String> named = from(NAMED);
     assertThat(named.statusCode()).isEqualTo(200);
     assertThat(named.headers().firstValue("Access-Control-Allow-Origin")).contains(NAMED);
@@ -209,7 +209,7 @@ class HttpLoginsTest {
   }
 
   @Test
-  void aListenerWithoutLoginsBringsNoUnsignedTokens() {
+  void unauthenticatedListenerDoesNotEnableUnsignedTokens() {
     Map<String, String> settings = Map.of("sasl.enabled.mechanisms", "OAUTHBEARER");
     assertThat(
             SaslConfig.ofRequests(

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The port itself: health, metrics, and what bad clients get. */
+/** Tests the HTTP port itself: health checks, metrics and the handling of misbehaving clients. */
 class HttpPortTest {
 
   @TempDir static Path data;
@@ -64,7 +64,7 @@ class HttpPortTest {
   }
 
   @Test
-  void saysThatItLivesAndIsReady() throws Exception {
+  void reportsLivenessAndReadiness() throws Exception {
     assertThat(http.get("/health/live").statusCode()).isEqualTo(200);
     HttpResponse<String> ready = http.get("/health/ready");
     assertThat(ready.statusCode()).isEqualTo(200);
@@ -72,7 +72,7 @@ class HttpPortTest {
   }
 
   @Test
-  void aNodeThatRecoversSaysHowFarItIs(@TempDir Path directory) throws Exception {
+  void recoveringNodeReportsProgress(@TempDir Path directory) throws Exception {
     Path recovering = directory.resolve("data");
     Map<String, String> settings = Map.of("milena.http", "127.0.0.1:" + FreePorts.next());
     try (TestNode before = TestNode.start(recovering, settings);
@@ -88,7 +88,7 @@ class HttpPortTest {
               .findFirst()
               .orElseThrow();
     }
-    // In its place a pipe, which can be read only once somebody writes to it.
+    // Replace the file with a named pipe, which blocks reads until something writes to it.
     Path whole = Files.move(epochs, directory.resolve("whole"));
     assertThat(new ProcessBuilder("mkfifo", epochs.toString()).start().waitFor()).isZero();
     CompletableFuture<TestNode> starting =
@@ -123,7 +123,7 @@ class HttpPortTest {
   }
 
   @Test
-  void metricsTellOfRequestsPartitionsAndTheProcess() throws Exception {
+  void metricsCoverRequestsPartitionsAndProcess() throws Exception {
     try (var producer = node.producer(Map.of())) {
       producer.send(new ProducerRecord<>("measured", "a", "b")).get();
     }
@@ -149,7 +149,7 @@ class HttpPortTest {
   }
 
   @Test
-  void whatIsNotThereAndWhatIsNotForThatMethodIsSaidSo() throws Exception {
+  void reportsUnknownPathsAndUnsupportedMethods() throws Exception {
     HttpResponse<String> nothing = http.get("/nothing/here");
     assertThat(nothing.statusCode()).isEqualTo(404);
     assertThat(Answers.JSON.readTree(nothing.body()).path("error_code").asInt()).isEqualTo(404);
@@ -159,9 +159,9 @@ class HttpPortTest {
     assertThat(wrong.headers().firstValue("Allow")).contains("GET, HEAD, OPTIONS");
   }
 
-  /** As HAProxy asks by default, and as others do that speak HTTP/1.0. */
+  /** HAProxy's default health check and other HTTP/1.0 clients send no Host header. */
   @Test
-  void balancersNeedNotNameTheHost() throws Exception {
+  void loadBalancersMayOmitHostHeader() throws Exception {
     for (String request : List.of("OPTIONS /", "GET /health/ready")) {
       try (Socket socket = http.raw()) {
         HttpClients.write(socket, request + " HTTP/1.0\r\n\r\n");
@@ -171,7 +171,7 @@ class HttpPortTest {
   }
 
   @Test
-  void whatIsNoRequestIsAnsweredInJson() throws Exception {
+  void malformedRequestGetsJsonError() throws Exception {
     for (String request :
         List.of(
             "GET /health/live HTTP/1.1\r\n",
@@ -188,7 +188,7 @@ class HttpPortTest {
   }
 
   @Test
-  void requestsThatWereSentAheadAreAnsweredInOrder() throws Exception {
+  void respondsToPipelinedRequestsInOrder() throws Exception {
     try (Socket socket = http.raw()) {
       HttpClients.write(
           socket,
@@ -200,9 +200,9 @@ class HttpPortTest {
     }
   }
 
-  /** Akka HTTP's parser goes from one to the next by recursion. */
+  /** Akka HTTP's parser recurses from one pipelined request to the next. */
   @Test
-  void thousandsOfRequestsMayBeSentAhead() throws Exception {
+  void acceptsThousandsOfPipelinedRequests() throws Exception {
     int count = 5_000;
     try (Socket socket = http.raw();
         ExecutorService writer = Executors.newVirtualThreadPerTaskExecutor()) {
@@ -219,7 +219,7 @@ class HttpPortTest {
   }
 
   @Test
-  void aClientThatClosesItsHalfIsStillAnswered() throws Exception {
+  void respondsAfterClientHalfCloses() throws Exception {
     try (Socket socket = http.raw()) {
       HttpClients.write(socket, "GET /health/live HTTP/1.1\r\nHost: localhost\r\n\r\n");
       socket.shutdownOutput();
@@ -228,7 +228,7 @@ class HttpPortTest {
   }
 
   @Test
-  void aHeadThatNeverEndsClosesTheConnection() throws Exception {
+  void incompleteHeadersCloseTheConnection() throws Exception {
     try (Socket slow = http.raw()) {
       HttpClients.write(slow, "GET /health/live HTTP/1.1\r\nHost: localhost\r\nX-Slow: ");
       assertThat(HttpClients.readAll(slow)).isEmpty();
@@ -242,8 +242,7 @@ class HttpPortTest {
     "/log/segs/0/segments?from=100, from, none",
     "/produce?topic=orders&acks=0, acks, topic"
   })
-  void aParameterThatThereIsNotIsRefused(String path, String parameter, String known)
-      throws Exception {
+  void rejectsUnknownParameter(String path, String parameter, String known) throws Exception {
     HttpResponse<String> answer = http.get(path);
     assertThat(answer.statusCode()).isEqualTo(400);
     assertThat(answer.body()).contains("'" + parameter + "'").contains(known);
@@ -271,9 +270,9 @@ class HttpPortTest {
         .get(60, TimeUnit.SECONDS);
   }
 
-  /** The time for headers is over once a WebSocket is open, however long that stays. */
+  /** The header timeout no longer applies once a WebSocket is open. */
   @Test
-  void aWebSocketOutlivesTheTimeForHeaders() throws Exception {
+  void webSocketOutlivesHeaderTimeout() throws Exception {
     try (var producer = node.producer(Map.of())) {
       producer.send(new ProducerRecord<>("long-lived", "a")).get();
     }
@@ -281,8 +280,8 @@ class HttpPortTest {
     WebSocket socket = produceTo("long-lived", answers);
     socket.sendText("{\"value\":\"first\"}", true).get(60, TimeUnit.SECONDS);
     assertThat(answers.poll(60, TimeUnit.SECONDS)).contains("\"offset\":1");
-    // Whose head begins now is closed once its time is over; so would the socket have been.
-    aHeadThatNeverEndsClosesTheConnection();
+    // A request that starts now hits the header timeout, so the WebSocket would have hit it too.
+    incompleteHeadersCloseTheConnection();
     socket.sendText("{\"value\":\"second\"}", true).get(60, TimeUnit.SECONDS);
     assertThat(answers.poll(60, TimeUnit.SECONDS)).contains("\"offset\":2");
     socket.abort();
@@ -300,14 +299,14 @@ class HttpPortTest {
     assertThat(answers.poll(60, TimeUnit.SECONDS)).contains("\"offset\":1");
     assertThat(http.get("/stream?topics=sized&from=1&follow=false").body())
         .contains("\"value\":\"ü\"");
-    // Its end may never be sent: the socket is closed before.
+    // The send may never complete, because the socket is closed first.
     var _ = socket.sendText("{\"value\":\"" + "a".repeat(4 << 20) + "\"}", true);
     assertThat(answers.poll(60, TimeUnit.SECONDS))
         .isEqualTo("1009 a message must not exceed 4 MiB");
   }
 
   @Test
-  void aMessageIsWrittenAsItIsMeantOrRefused() throws Exception {
+  void writesMessageUnalteredOrRejectsIt() throws Exception {
     try (var admin = node.admin()) {
       admin.createTopics(List.of(new NewTopic("messages", 1, (short) 1))).all().get();
     }
@@ -352,7 +351,7 @@ class HttpPortTest {
   }
 
   @Test
-  void whatIsNotHttpAndTooManyHeadersAreRefused() throws Exception {
+  void rejectsNonHttpInputAndTooManyHeaders() throws Exception {
     try (Socket garbage = http.raw()) {
       HttpClients.write(garbage, "\u0001\u0002\u0003 this is not HTTP\r\n\r\n");
       assertThat(HttpClients.readAll(garbage)).startsWith("HTTP/1.1 ").doesNotContain("200 OK");
@@ -369,7 +368,7 @@ class HttpPortTest {
   }
 
   @Test
-  void onlyOriginsThatAreNamedMayUseIt() throws Exception {
+  void allowsOnlyConfiguredOrigins() throws Exception {
     HttpResponse<byte[]> named = from("https://console.example", "GET", "/health/live");
     assertThat(named.headers().firstValue("Access-Control-Allow-Origin"))
         .contains("https://console.example");
@@ -379,7 +378,7 @@ class HttpPortTest {
     assertThat(http.get("/health/live").headers().firstValue("Vary")).contains("Origin");
   }
 
-  /** A browser sends it, and only keeps the answer from the page. */
+  /** A browser sends the cross-origin request and only hides the response from the page. */
   @Test
   void pagesOfOtherOriginsChangeNothing() throws Exception {
     String own = node.http();
@@ -409,7 +408,7 @@ class HttpPortTest {
     }
   }
 
-  /** Whose answer the page would not see, but whose records the group would not get again. */
+  /** The page would not see the response, but the group would lose the records. */
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
@@ -428,7 +427,7 @@ class HttpPortTest {
         "Accept: */* | 404"
       })
   void aPageOfAnotherOriginDoesNotReadForAGroup(String headers, int status) throws Exception {
-    // Who may read is told that there is no such topic, or consumer.
+    // An allowed request gets the error that the topic or consumer does not exist.
     for (String path :
         List.of("/stream?topics=none&group=g", "/consumers/g/instances/none/records")) {
       HttpRequest.Builder request = http.request(path);

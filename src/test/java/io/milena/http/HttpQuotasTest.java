@@ -30,7 +30,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Client quotas at the HTTP port. Their window is so long that what is used up stays so. */
+/**
+ * Tests client quotas on the HTTP port. The quota window is so long that usage does not expire
+ * during a test.
+ */
 @Timeout(120)
 class HttpQuotasTest {
 
@@ -98,7 +101,9 @@ class HttpQuotasTest {
     }
   }
 
-  /** The answer to a request that has had to wait, again and again, until its quota was lifted. */
+  /**
+   * Returns the response to a request that was repeatedly throttled until its quota was removed.
+   */
   private static String heldBy(String quota, HttpRequest request) throws Exception {
     limit(quota, 1000.0);
     String before = waits(quota);
@@ -114,12 +119,12 @@ class HttpQuotasTest {
   @ParameterizedTest
   @ValueSource(
       strings = {"/stream?topics=large&from=earliest&follow=false", "/log/large/0/batches"})
-  void recordsGoOutAtTheirPaceAndWhole(String path) throws Exception {
+  void throttledRecordsAreDeliveredInFull(String path) throws Exception {
     assertThat(heldBy("consumer_byte_rate", http.request(path).build()).contains(LARGE)).isTrue();
   }
 
   @Test
-  void aStreamOfRecordsIsReadAtItsPace() throws Exception {
+  void throttlesReadingOfRecordStream() throws Exception {
     byte[] records =
         ("{\"value\":{\"type\":\"STRING\",\"data\":\"" + LARGE + "\"}}")
             .repeat(30)
@@ -134,7 +139,7 @@ class HttpQuotasTest {
   }
 
   @Test
-  void whoHasSentTooMuchIsRefusedAndNothingIsWritten() throws Exception {
+  void rejectsClientOverQuotaAndWritesNothing() throws Exception {
     limit("producer_byte_rate", 1000.0);
     assertThat(produce("sent", LARGE).statusCode()).isEqualTo(200);
 
@@ -148,7 +153,7 @@ class HttpQuotasTest {
   }
 
   @Test
-  void aStreamThatIsRefusedLeavesItsPaceToNobody() throws Exception {
+  void rejectedStreamDoesNotPassOnItsThrottle() throws Exception {
     limit("consumer_byte_rate", 1000.0);
     HttpResponse<String> refused = http.get("/log/missing/0/batches");
     limit("consumer_byte_rate", null);
@@ -158,7 +163,7 @@ class HttpQuotasTest {
   }
 
   @Test
-  void aPageComesAtOnceAndTheNextIsRefused() throws Exception {
+  void servesFirstPageImmediatelyAndRejectsNext() throws Exception {
     limit("consumer_byte_rate", 1000.0);
 
     assertThat(http.get("/records?topic=large").statusCode()).isEqualTo(200);
@@ -168,7 +173,7 @@ class HttpQuotasTest {
   }
 
   @Test
-  void aGroupGetsAgainWhatWasHeldWhenItsReaderWent() throws Exception {
+  void redeliversThrottledRecordsAfterReaderDisconnects() throws Exception {
     String path = "/stream?topics=large&from=earliest&group=held&follow=false";
     limit("consumer_byte_rate", 1000.0);
     String before = waits("consumer_byte_rate");
@@ -193,7 +198,7 @@ class HttpQuotasTest {
 
   @Test
   @EnabledOnOs(OS.LINUX)
-  void anAddressThatConnectsTooOftenIsStillToldOfTheNodesHealth() throws Exception {
+  void servesHealthToAddressOverConnectionQuota() throws Exception {
     limit("connection_creation_rate", 1.0);
     HttpClients.until(
         () -> askAnew("/topics").contains("connection_creation_rate"), "it is refused");

@@ -41,16 +41,17 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Which rights each resource of the HTTP port needs: all in a row of the table are needed, and no
- * other is.
+ * Verifies the permissions that each HTTP resource requires: all those in its table row, and no
+ * others.
  */
 @Timeout(240)
 class HttpRightsTest {
 
   /**
-   * What is asked, as the Router has it; the query; the body; rights. Who lacks one is refused;
-   * NOTHING means that the answer does not mention the resource instead. LOGIN is for what Kafka
-   * tells everybody who has logged in, and OPEN for what says nothing of the cluster.
+   * The columns are the route as the Router declares it, the query, the body and the required
+   * permissions. A user who lacks one is denied; with NOTHING, the response omits the resource
+   * instead. LOGIN marks information that Kafka gives to every authenticated user, and OPEN marks
+   * resources that reveal nothing about the cluster.
    */
   private static final String TABLE =
       """
@@ -248,7 +249,7 @@ class HttpRightsTest {
     node.close();
   }
 
-  /** Whatever was deleted is there again. */
+  /** Recreates the topic and group if they were deleted. */
   private static void createTopicAndGroup() throws Exception {
     if (!admin.listTopics().names().get().contains(TOPIC)) {
       admin.createTopics(List.of(new NewTopic(TOPIC, 1, (short) 1))).all().get();
@@ -256,7 +257,7 @@ class HttpRightsTest {
         producer.send(new ProducerRecord<>(TOPIC, "1")).get();
       }
     }
-    // The stream of the row before leaves the group only after its answer.
+    // The previous row's stream leaves the group only after its response.
     HttpClients.until(
         () ->
             admin.listGroups().all().get().stream()
@@ -267,7 +268,7 @@ class HttpRightsTest {
     admin.alterConsumerGroupOffsets(GROUP, Map.of(PARTITION, new OffsetAndMetadata(0))).all().get();
   }
 
-  /** The guest may do just these, and whatever it likes with the topic "free". */
+  /** Grants the guest exactly these permissions, plus all operations on the topic "free". */
   private static void allow(List<String> rights) throws Exception {
     List<AclBinding> rules = new ArrayList<>();
     rules.add(rule(AclOperation.ALL, ResourceType.TOPIC, "free"));
@@ -328,14 +329,17 @@ class HttpRightsTest {
     return http.client().send(request.build(), HttpResponse.BodyHandlers.ofString());
   }
 
-  /** Of the schema that is registered for what has to do with schemas. */
+  /** Returns the GUID of the schema that is registered for the schema routes. */
   private static String guid() {
     String text = "{\"type\":\"record\",\"name\":\"guarded\",\"fields\":[]}";
     return SchemaGuid.of(new SchemaContent(SchemaContent.AVRO, text, List.of(), null, null))
         .toString();
   }
 
-  /** One that is assigned the partition, as far as the rights at hand will let it be read. */
+  /**
+   * Creates a consumer instance and assigns it the partition, as far as the current permissions
+   * allow.
+   */
   private static void createInstance() throws Exception {
     allow(List.of("READ GROUP", "READ TOPIC"));
     String instance = "/consumers/{group}/instances/{instance}";
@@ -358,7 +362,7 @@ class HttpRightsTest {
   }
 
   @Test
-  void aRefusedGroupIsNotSaidToHaveNoCoordinator() throws Exception {
+  void deniedGroupIsNotReportedAsMissingCoordinator() throws Exception {
     allow(List.of());
     String group = "GET /v3/clusters/{cluster_id}/consumer-groups/{consumer_group_id}";
     assertThat(ask(group, null, null).body())
@@ -367,8 +371,8 @@ class HttpRightsTest {
 
   @ParameterizedTest
   @CsvSource(textBlock = TABLE, delimiter = '|', quoteCharacter = '`')
-  void eachRightIsNeededAndNoOther(String resource, String query, String body, String rights)
-      throws Exception {
+  void requiresExactlyTheListedPermissions(
+      String resource, String query, String body, String rights) throws Exception {
     List<String> needed =
         rights.equals("OPEN") || rights.equals("LOGIN") ? List.of() : List.of(rights.split(", "));
     for (String missing : needed) {
@@ -413,7 +417,7 @@ class HttpRightsTest {
   }
 
   @Test
-  void theIdOfASchemaDoesNotGiveItsTopicAway() throws Exception {
+  void schemaIdDoesNotRevealItsTopic() throws Exception {
     prepare("GET /schemas/ids/{id}");
     allow(List.of("READ GROUP"));
     assertThat(ask("GET /schemas/ids/{id}", null, null).body())
@@ -431,7 +435,7 @@ class HttpRightsTest {
   }
 
   @Test
-  void whoMayNotWriteHasNothingWritten() throws Exception {
+  void writesNothingWithoutWritePermission() throws Exception {
     createTopicAndGroup();
     allow(List.of("READ TOPIC"));
     long before = end();

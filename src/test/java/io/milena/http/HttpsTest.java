@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** An HTTP port that speaks TLS, and knows its clients by their certificates. */
+/** Tests an HTTP port that uses TLS and authenticates clients by certificate. */
 @Timeout(120)
 class HttpsTest {
 
@@ -92,13 +92,13 @@ class HttpsTest {
   }
 
   @Test
-  void aCertificateSaysWhoItIs() throws Exception {
+  void certificateIdentifiesClient() throws Exception {
     assertThat(ana.get("/cluster").statusCode()).isEqualTo(200);
     assertThat(nobody.get("/cluster").statusCode()).isEqualTo(401);
     assertThat(nobody.get("/health/live").statusCode()).isEqualTo(200);
   }
 
-  /** As a browser would send it: with the certificate that it has for the port. */
+  /** Sends the request as a browser would, with its client certificate for the port. */
   @Test
   void aPageOfAnotherOriginDoesNotUseACertificate() throws Exception {
     HttpRequest.Builder request = ana.request("/cluster").header("Sec-Fetch-Site", "cross-site");
@@ -106,7 +106,7 @@ class HttpsTest {
   }
 
   @Test
-  void aRefusalReachesAClientThatIsStillSending() throws Exception {
+  void errorReachesClientThatIsStillSending() throws Exception {
     URI port = URI.create(node.http());
     try (Socket socket =
         context(null).getSocketFactory().createSocket(port.getHost(), port.getPort())) {
@@ -128,7 +128,7 @@ class HttpsTest {
     assertThat(made.body()).contains("\"base_uri\":\"" + node.http() + "/");
   }
 
-  /** More than the buffers of sockets hold, to a client that reads it piece by piece. */
+  /** The file exceeds the socket buffers, and the client reads it in small pieces. */
   @ParameterizedTest
   @ValueSource(strings = {"TLSv1.3", "TLSv1.2"})
   void filesArriveAsTheyAre(String version) throws Exception {
@@ -202,7 +202,7 @@ class HttpsTest {
   }
 
   @Test
-  void whoSpeaksPlainHttpIsToldWhatToDo() throws Exception {
+  void plainHttpClientGetsHelpfulError() throws Exception {
     try (Socket socket = new Socket("127.0.0.1", port())) {
       HttpClients.write(socket, "GET /health/live HTTP/1.1\r\nHost: localhost\r\n\r\n");
       assertThat(HttpClients.readAll(socket))
@@ -212,7 +212,7 @@ class HttpsTest {
   }
 
   @Test
-  void aCertificateOfAnotherAuthorityIsNone() throws Exception {
+  void certificateFromAnotherCaDoesNotAuthenticate() throws Exception {
     TestCertificates others =
         new TestCertificates(Files.createDirectory(directory.resolve("others")), "others");
     try (HttpClients stranger = new HttpClients(node.http(), context(others.keyStore("ana")))) {

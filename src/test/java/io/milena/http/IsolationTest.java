@@ -21,7 +21,10 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Transactions in a log, which came from elsewhere: readers of what is committed see no other. */
+/**
+ * Verifies that {@code read_committed} readers see only the committed transactions of an externally
+ * written log.
+ */
 class IsolationTest {
 
   private static final long PRODUCER = 9;
@@ -71,7 +74,7 @@ class IsolationTest {
   }
 
   @Test
-  void whatWasAbortedOrIsUndecidedIsLeftOut(@TempDir Path data) throws Exception {
+  void omitsAbortedAndOpenTransactions(@TempDir Path data) throws Exception {
     Map<String, String> settings = Map.of("milena.http", "127.0.0.1:0");
     try (TestNode node = TestNode.start(data, settings);
         var admin = node.admin()) {

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What the console is served, without a browser. */
+/** Tests the views that are served to the console, without a browser. */
 @Timeout(120)
 class LiveViewsTest {
 
@@ -67,7 +67,7 @@ class LiveViewsTest {
     "groups/nobody?, /error_code, 404",
     "topics?sort=colour&, /error_code, 400"
   })
-  void eachViewIsAsTheDocumentSays(String view, String field, String value) throws Exception {
+  void eachViewMatchesOpenApiDocument(String view, String field, String value) throws Exception {
     assertThat(
             Answers.JSON
                 .readTree(http.get("/live/" + view + "follow=false").body())
@@ -77,7 +77,7 @@ class LiveViewsTest {
   }
 
   @Test
-  void onlyChangesFollowUntilTheThingIsGone() throws Exception {
+  void streamsOnlyChangesUntilResourceIsDeleted() throws Exception {
     try (Admin admin = node.admin();
         BufferedReader lines =
             new BufferedReader(

@@ -18,13 +18,13 @@ import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The dashboard and the alerts in deploy/ ask for metrics that a node has. */
+/** Verifies that the dashboard and alerts in deploy/ use only metrics that a node exports. */
 class MonitoringFilesTest {
 
   private static final Pattern NAME = Pattern.compile("\\b(?:milena|jvm|process)_\\w+");
 
   @Test
-  void everyMetricThatTheyNameIsThere(@TempDir Path data) throws Exception {
+  void everyReferencedMetricExists(@TempDir Path data) throws Exception {
     Set<String> named = new TreeSet<>();
     for (String file : List.of("deploy/grafana/milena.json", "deploy/prometheus/alerts.yaml")) {
       Matcher names = NAME.matcher(Files.readString(Path.of(file)));

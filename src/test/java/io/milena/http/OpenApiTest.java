@@ -15,8 +15,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The OpenAPI document says what the port serves: no more, and no less. That it says so truly is
- * checked with each request of the other tests ({@link ApiDocument}).
+ * Verifies that the OpenAPI document lists exactly the routes that are served. {@link ApiDocument}
+ * checks its content against each request of the other tests.
  */
 class OpenApiTest {
 

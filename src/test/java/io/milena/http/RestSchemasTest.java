@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The REST Proxy APIs take and give Avro, JSON Schema and Protobuf. */
+/** Verifies that the REST Proxy APIs produce and consume Avro, JSON Schema and Protobuf. */
 @Timeout(120)
 class RestSchemasTest {
 
@@ -55,8 +55,8 @@ class RestSchemasTest {
           jsonschema | {"title":"Order","properties":{"id":{"type":"integer"}}}                | 9007199254740993
           protobuf   | syntax = "proto3"; message Order { int64 id = 1; }                      | "9007199254740993"
           """)
-  void whatIsSentByEitherVersionIsValidForTheTopicAndReadAsItWas(
-      String format, String text, String shown) throws Exception {
+  void recordsOfBothApiVersionsPassValidationAndRoundTrip(String format, String text, String shown)
+      throws Exception {
     try (Admin admin = node.admin()) {
       admin
           .createTopics(

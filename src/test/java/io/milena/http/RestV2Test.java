@@ -70,7 +70,7 @@ class RestV2Test {
     return http.send("POST", path, V2, body).statusCode();
   }
 
-  /** Reads until there are so many. */
+  /** Reads until {@code count} records have arrived. */
   private static List<JsonNode> records(String consumer, String format, int count)
       throws Exception {
     List<JsonNode> all = new ArrayList<>();
@@ -201,7 +201,7 @@ class RestV2Test {
   }
 
   @Test
-  void whatWouldBeWrittenOtherwiseThanMeantIsRefused() throws Exception {
+  void rejectsRecordsThatWouldBeAltered() throws Exception {
     create("meant", 1);
     String record = "{\"records\":[{\"value\":\"YWJj\"}]}";
     assertThat(http.send("POST", "/topics/meant", JSON, record + record).statusCode())
@@ -304,7 +304,7 @@ class RestV2Test {
 
   /** Each record takes some hundred times the memory that it took in the body. */
   @Test
-  void bodiesOfVeryManyRecordsAreRefusedAndTheNodeGoesOn() throws Exception {
+  void rejectsBodiesWithTooManyRecordsAndKeepsServing() throws Exception {
     create("tiny", 1);
     List<CompletableFuture<HttpResponse<String>>> answers = new ArrayList<>();
     for (int records : List.of(5_000_000, 5_000_000, 800_000, 800_000, 800_000, 800_000)) {
@@ -328,7 +328,7 @@ class RestV2Test {
   }
 
   @Test
-  void whatIsNoJsonIsSaidInPlainWords() throws Exception {
+  void reportsInvalidJsonClearly() throws Exception {
     create("words", 1);
     Map<String, String> reasons =
         Map.of(
@@ -352,7 +352,7 @@ class RestV2Test {
   }
 
   @Test
-  void aSubscribedConsumerReadsCommitsAndItsSuccessorGoesOn() throws Exception {
+  void subscribedConsumerCommitsAndSuccessorResumes() throws Exception {
     create("subscribed", 3);
     StringBuilder records = new StringBuilder();
     for (int i = 0; i < 50; i++) {
@@ -412,7 +412,7 @@ class RestV2Test {
   }
 
   @Test
-  void assignedByHandSeeksAndTellsItsOffsets() throws Exception {
+  void manuallyAssignedConsumerSeeksAndReportsOffsets() throws Exception {
     create("assigned", 1);
     http.send(
         "POST",
@@ -455,7 +455,7 @@ class RestV2Test {
   }
 
   @Test
-  void whatTheRestProxyTakesIsTaken() throws Exception {
+  void acceptsWhatRestProxyAccepts() throws Exception {
     create("taken", 1);
     http.send("POST", "/topics/taken", JSON, "{\"records\":[{\"value\":1},{\"value\":2}]}");
     String settings = "{\"format\":\"json\",\"consumer.request.timeout.ms\":%s}";
@@ -519,7 +519,7 @@ class RestV2Test {
   }
 
   @Test
-  void whatIsMisspeltMakesNoConsumer() throws Exception {
+  void misspelledRequestCreatesNoConsumer() throws Exception {
     HttpResponse<String> misspelt =
         http.send("POST", "/consumers/spelt", V2, "{\"auto.ofset.reset\":\"earliest\"}");
     assertThat(misspelt.statusCode()).isEqualTo(422);
@@ -556,7 +556,7 @@ class RestV2Test {
   }
 
   @Test
-  void aRecordThatIsNoJsonIsNamedAndCanBePassed() throws Exception {
+  void reportsNonJsonRecordAndAllowsSkippingIt() throws Exception {
     create("mixed", 1);
     http.send("POST", "/topics/mixed", JSON, "{\"records\":[{\"value\":1}]}");
     String text = Base64.getEncoder().encodeToString("42 users".getBytes(StandardCharsets.UTF_8));
@@ -565,7 +565,7 @@ class RestV2Test {
     String consumer =
         consumer("careful", "{\"format\":\"json\",\"auto.offset.reset\":\"earliest\"}");
     post(consumer + "/assignments", "{\"partitions\":[{\"topic\":\"mixed\",\"partition\":0}]}");
-    // What comes before it is not lost to who goes on behind it.
+    // A client that skips the record does not lose the records before it.
     assertThat(records(consumer, JSON, 1).getFirst().path("value").asInt()).isEqualTo(1);
     HttpResponse<String> refused = http.get(consumer + "/records");
     assertThat(refused.statusCode()).isEqualTo(500);
@@ -578,7 +578,7 @@ class RestV2Test {
   }
 
   @Test
-  void aTopicThatIsCreatedAnewIsReadFromItsFirstRecord() throws Exception {
+  void readsRecreatedTopicFromFirstRecord() throws Exception {
     create("anew", 1);
     String latest = "{\"format\":\"json\",\"auto.offset.reset\":\"latest\"}";
     String assigned = consumer("anew-assigned", latest);
@@ -605,7 +605,7 @@ class RestV2Test {
   }
 
   @Test
-  void aConsumerThatItsGroupHasExpelledBeginsWhereTheGroupIs() throws Exception {
+  void evictedConsumerResumesAtGroupOffsets() throws Exception {
     create("expelling", 1);
     http.send("POST", "/topics/expelling", JSON, "{\"records\":[{\"value\":1},{\"value\":2}]}");
     String consumer =
@@ -642,7 +642,7 @@ class RestV2Test {
   }
 
   @Test
-  void aClientThatHasGoneTakesNoRecords() throws Exception {
+  void disconnectedClientConsumesNoRecords() throws Exception {
     create("left", 1);
     String consumer =
         consumer("leavers", "{\"format\":\"json\",\"auto.offset.reset\":\"earliest\"}");
@@ -655,7 +655,7 @@ class RestV2Test {
     }
     HttpClients.until(() -> answeredForRecords() == answered + 1, "it has been given up");
     try (Socket ahead = http.raw()) {
-      // As many as are taken of a connection at a time: no more is read of it then.
+      // This reaches the pipelining limit, so the node stops reading from the connection.
       HttpClients.write(ahead, request.repeat(4));
     }
     HttpClients.until(() -> answeredForRecords() > answered + 1, "that one, too");
@@ -698,7 +698,7 @@ class RestV2Test {
   }
 
   @Test
-  void aPatternTakesUpTopicsThatComeLater() throws Exception {
+  void patternMatchesTopicsCreatedLater() throws Exception {
     create("later-1", 1);
     String consumer =
         consumer("patterns", "{\"format\":\"json\",\"auto.offset.reset\":\"earliest\"}");

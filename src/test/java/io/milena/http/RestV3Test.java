@@ -83,7 +83,7 @@ class RestV3Test {
   }
 
   @Test
-  void topicsAreMadeShownGrownAndDeleted() throws Exception {
+  void createsDescribesExpandsAndDeletesTopics() throws Exception {
     HttpResponse<String> made = create("life", 2);
     assertThat(made.statusCode()).isEqualTo(201);
     assertThat(json(made).path("kind").asText()).isEqualTo("KafkaTopic");
@@ -184,7 +184,7 @@ class RestV3Test {
   }
 
   @Test
-  void whatIsMisspeltOrOfAnotherTypeIsRefusedAndNamed() throws Exception {
+  void rejectsAndNamesMisspelledOrMistypedFields() throws Exception {
     create("spelt", 1);
     String topics = cluster + "/topics";
     String reset = cluster + "/consumer-groups/spellers/offsets:reset";
@@ -211,7 +211,7 @@ class RestV3Test {
       assertThat(refused.statusCode()).as(each.toString()).isIn(400, 422);
       assertThat(json(refused).path("message").asText()).contains(each.get(3));
     }
-    // As the REST Proxy takes them.
+    // The REST Proxy accepts these too.
     HttpRequest.BodyPublisher lenient =
         HttpRequest.BodyPublishers.ofString(
             "{\"topic_name\":\"lenient\",\"partitions_count\":\"2\",\"replication_factor\":null,"
@@ -224,7 +224,7 @@ class RestV3Test {
   }
 
   @Test
-  void linksLeadWhereAProxyInFrontSays() throws Exception {
+  void linksUseAddressFromReverseProxy() throws Exception {
     String path = "/v3/clusters";
     List<List<String>> said =
         List.of(
@@ -312,7 +312,7 @@ class RestV3Test {
   }
 
   @Test
-  void whatIsNoRecordIsRefusedAndTheOthersAreWritten() throws Exception {
+  void rejectsInvalidRecordsAndWritesOthers() throws Exception {
     create("refused", 1);
     String records = cluster + "/topics/refused/records";
     HttpResponse<String> answer =
@@ -344,7 +344,7 @@ class RestV3Test {
   }
 
   @Test
-  void whatWouldBeWrittenOtherwiseThanMeantIsRefused() throws Exception {
+  void rejectsRecordsThatWouldBeAltered() throws Exception {
     create("meant", 1);
     String records = cluster + "/topics/meant/records";
     List<String> wrong =
@@ -387,7 +387,7 @@ class RestV3Test {
         .containsExactly("1e400", "-1.50");
   }
 
-  /** Says nothing of the type of the body, which need not be as documented. */
+  /** Posts records without a content type, so the body need not match the OpenAPI document. */
   private static String postRecords(String path, String body) throws Exception {
     HttpResponse<byte[]> answer =
         http.bytes(http.request(path).POST(HttpRequest.BodyPublishers.ofString(body)));
@@ -479,7 +479,7 @@ class RestV3Test {
     assertThat(http.send("DELETE", group, JSON, "").statusCode()).isEqualTo(204);
     assertThat(http.get(group).statusCode()).isEqualTo(404);
     assertThat(http.send("DELETE", group, JSON, "").statusCode()).isEqualTo(404);
-    // A group that does not exist yet may be told where to begin.
+    // Offsets can be set for a group that does not exist yet.
     assertThat(
             http.send("POST", group + "/offsets:reset", JSON, "{\"to\":\"earliest\"}").statusCode())
         .isEqualTo(404);
@@ -495,7 +495,7 @@ class RestV3Test {
   }
 
   @Test
-  void reassignmentsAreShownAndWrongOnesRefused() throws Exception {
+  void listsReassignmentsAndRejectsInvalidOnes() throws Exception {
     create("placed", 1);
     String all = cluster + "/topics/-/partitions/-/reassignment";
     String one = cluster + "/topics/placed/partitions/0/reassignment";
@@ -508,7 +508,10 @@ class RestV3Test {
     assertThat(http.send("DELETE", one, JSON, "").statusCode()).isEqualTo(404);
   }
 
-  /** A client may find everything by following links; each answer is held against the document. */
+  /**
+   * A client can discover everything by following links. Each response is validated against the
+   * OpenAPI document.
+   */
   @Test
   void everyLinkLeadsToWhatIsDocumented() throws Exception {
     create("linked", 2);
@@ -547,7 +550,10 @@ class RestV3Test {
     }
   }
 
-  /** Others come and go; of the many settings one will do, and of the partitions the first. */
+  /**
+   * Returns whether to follow a link. Other tests' resources may disappear, and one setting and the
+   * first partition suffice.
+   */
   private static boolean isOfThisTest(String link) {
     return (!link.contains("/topics/") || link.contains("/topics/linked") || link.contains("/-/"))
         && (!link.contains("/consumer-groups/") || link.contains("/followers%20of"))

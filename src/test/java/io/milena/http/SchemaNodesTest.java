@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The schema registry of three nodes is one. */
+/** Verifies that three nodes act as a single schema registry. */
 @Timeout(240)
 class SchemaNodesTest {
 
@@ -43,7 +43,8 @@ class SchemaNodesTest {
   }
 
   /**
-   * Every node registers the same schemas at the same time; each gets one id, and none the same.
+   * Registers the same schemas on all nodes concurrently. Each schema must get exactly one unique
+   * ID.
    */
   private Map<Integer, String> register(List<HttpClients> at, int from) throws Exception {
     Map<Integer, String> ids = new HashMap<>();
@@ -73,7 +74,7 @@ class SchemaNodesTest {
   }
 
   @Test
-  void noIdIsGivenOutTwiceWhoeverIsAskedAndWhoeverLeads(@TempDir Path directory) throws Exception {
+  void idsAreUniqueAcrossNodesAndLeaderChanges(@TempDir Path directory) throws Exception {
     try {
       start(directory.resolve("1"), Map.of());
       Map<String, String> join = Map.of("milena.cluster.join", nodes.getFirst().bootstrap());

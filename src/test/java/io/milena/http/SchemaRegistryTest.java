@@ -36,7 +36,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Confluent's Schema Registry API, as its clients use it, over the topic that it keeps. */
+/**
+ * Tests Confluent's Schema Registry API as its clients use it, and the topic that stores the
+ * schemas.
+ */
 @Timeout(120)
 class SchemaRegistryTest {
 
@@ -115,7 +118,7 @@ class SchemaRegistryTest {
   }
 
   @Test
-  void incompatibleVersionsAreRefused() throws Exception {
+  void rejectsIncompatibleVersions() throws Exception {
     String versions = "/subjects/orders-value/versions";
     send("POST", versions, body(V1));
     assertCode(send("POST", versions, body(WITHOUT_DEFAULT)), 409);
@@ -143,7 +146,7 @@ class SchemaRegistryTest {
   }
 
   @Test
-  void whatIsDeletedIsStillFoundByIdUntilItIsDeletedForGood() throws Exception {
+  void softDeletedSchemaIsFoundByIdUntilHardDeleted() throws Exception {
     String subject = "/subjects/orders-value";
     send("POST", subject + "/versions", body(V1));
     send("POST", subject + "/versions", body(V2));
@@ -165,7 +168,7 @@ class SchemaRegistryTest {
   }
 
   @Test
-  void aRestartedNodeKnowsWhatWasThere() throws Exception {
+  void schemasSurviveRestart() throws Exception {
     send("POST", "/subjects/orders-value/versions", body(V1));
     stop();
     start();
@@ -274,9 +277,9 @@ class SchemaRegistryTest {
     assertCode(send("POST", "/subjects/a/versions", body(V1)), 50001);
   }
 
-  /** Serializers that put ids into headers know schemas by the MD5 of what is in them. */
+  /** Serializers that put IDs into headers identify a schema by the MD5 of its content. */
   @Test
-  void newClientsAreToldMore() throws Exception {
+  void newClientsGetAdditionalFields() throws Exception {
     String guid = "095d71cf-1255-6b9d-5e33-0ad575b3df5d"; // md5sum of "string"
     HttpRequest.Builder request =
         http.request("/subjects/a/versions")
@@ -386,9 +389,9 @@ class SchemaRegistryTest {
     return context;
   }
 
-  /** Clients in JavaScript and Python send and want descriptors, those in Java texts. */
+  /** JavaScript and Python clients send and expect descriptors, while Java clients use text. */
   @Test
-  void protobufIsToldAsTheClientWantsIt() throws Exception {
+  void returnsProtobufInRequestedFormat() throws Exception {
     String text = "syntax = \"proto3\"; message A { int32 a = 1; }";
     String sent = Answers.object().put("schemaType", "PROTOBUF").put("schema", text).toString();
     assertThat(send("POST", "/subjects/p-value/versions", sent)).isEqualTo("200 {\"id\":1}");

@@ -107,7 +107,7 @@ class SegmentsTest {
       assertThat(answer.headers().firstValue("ETag")).contains(segment.path("etag").asText());
       byte[] expected = file(TOPIC, segment);
       assertThat(answer.body()).hasSize(segment.path("size_bytes").asInt());
-      // The file of the segment that is still written may be longer on disk, and only that.
+      // Only the active segment's file may be longer on disk.
       assertThat(Arrays.mismatch(answer.body(), expected))
           .isIn(-1, Math.min(answer.body().length, expected.length));
     }
@@ -253,9 +253,12 @@ class SegmentsTest {
     assertThat(http.get("/log/" + TOPIC + "/x/segments").statusCode()).isEqualTo(404);
   }
 
-  /** Who copies a log as it grows asks for what follows the last batch: there may be none yet. */
+  /**
+   * A client that copies a growing log requests the data after the last batch, which may not exist
+   * yet.
+   */
   @Test
-  void behindTheLastBatchThereIsNothingAndNoError() throws Exception {
+  void rangeAfterLastBatchIsEmptyWithoutError() throws Exception {
     String batches =
         "/log/" + TOPIC + "/0/batches?from=" + list(TOPIC).path("high_watermark").asLong();
     HttpResponse<byte[]> all = http.bytes(http.request(batches));
@@ -268,7 +271,7 @@ class SegmentsTest {
   }
 
   @Test
-  void theHeapSeesNothingOfTheBytes() throws Exception {
+  void downloadDoesNotCopyBytesToHeap() throws Exception {
     String path = list(TOPIC).path("segments").get(1).path("href").asText();
     ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
     byte[] buffer = new byte[64 * 1024];
@@ -284,7 +287,9 @@ class SegmentsTest {
     assertThat(allocated).isLessThan(total / 10);
   }
 
-  /** Downloads over a connection of its own, with one buffer; how many bytes the body had. */
+  /**
+   * Downloads over a new connection with a single buffer, and returns the body's length in bytes.
+   */
   private static long download(String path, byte[] buffer) throws Exception {
     try (Socket socket = http.raw()) {
       HttpClients.write(
@@ -332,7 +337,7 @@ class SegmentsTest {
   }
 
   @Test
-  void whatWasDeletedIsNotServedThoughTheFileHasIt() throws Exception {
+  void doesNotServeDeletedRecordsThatAreStillInFile() throws Exception {
     fill("cut", 100, "8388608");
     try (var admin = node.admin()) {
       admin

@@ -23,7 +23,10 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What clients send is the same record whichever way they send it, and is refused alone. */
+/**
+ * Verifies that all produce APIs write the same record for the same input, and reject invalid
+ * records individually.
+ */
 class SentRecordsTest {
 
   private static final String V2 = "application/vnd.kafka.json.v2+json";
@@ -50,10 +53,11 @@ class SentRecordsTest {
   }
 
   /**
-   * Python's json.dumps, JSON.stringify and PHP's json_encode each have a spelling of their own.
+   * Python's json.dumps, JSON.stringify and PHP's json_encode each serialize the same value
+   * differently.
    */
   @Test
-  void oneKeyIsOneKeyHoweverItIsSpelt() throws Exception {
+  void normalizesEquivalentJsonKeys() throws Exception {
     List<List<String>> keys =
         List.of(
             List.of("\"caf\\u00e9\"", "\"café\"", "\"\\u0063af\\u00E9\""),
@@ -77,7 +81,7 @@ class SentRecordsTest {
   }
 
   @Test
-  void aMessageHasItsKeyInOneSpellingToo() throws Exception {
+  void normalizesMessageKeysToo() throws Exception {
     List<String> answers =
         produce(
             "messages",
@@ -90,7 +94,7 @@ class SentRecordsTest {
   }
 
   @Test
-  void halfASurrogatePairIsRefusedForItsOwnRecordAlone() throws Exception {
+  void unpairedSurrogateRejectsOnlyItsRecord() throws Exception {
     String good = "{\"value\":{\"type\":\"STRING\",\"data\":\"a\"}}";
     List<String> wrong =
         List.of(
@@ -130,9 +134,9 @@ class SentRecordsTest {
         .contains("\"successes\":[{\"id\":\"1\"", "\"failures\":[{\"id\":\"2\"", "surrogate");
   }
 
-  /** What was sent beside it by chance is in the same batch. */
+  /** Unrelated records that were sent at the same time share its batch. */
   @Test
-  void whatATopicRefusesIsRefusedAlone() throws Exception {
+  void recordRejectedByTopicDoesNotFailOthers() throws Exception {
     try (var admin = node.admin()) {
       Map<String, String> settings =
           Map.of("cleanup.policy", "compact", "max.message.bytes", "1000");
@@ -176,7 +180,7 @@ class SentRecordsTest {
   }
 
   @Test
-  void whatTheRestProxyTakesIsTaken() throws Exception {
+  void acceptsWhatRestProxyAccepts() throws Exception {
     String v2 =
         "{\"value_schema\":\"{}\",\"key_schema_id\":7,\"records\":[{\"value\":1,\"partition\":\"5\"}]}";
     assertThat(http.send("POST", "/topics/lenient", V2, v2).body()).contains("\"partition\":5");
@@ -187,7 +191,7 @@ class SentRecordsTest {
   }
 
   @Test
-  void aTopicIsCreatedWhereTheBrokerMay() throws Exception {
+  void autoCreatesTopicIfEnabled() throws Exception {
     String v2 = "{\"records\":[{\"value\":1}]}";
     String v3 = "{\"value\":{\"data\":1}}";
     String batch = "{\"entries\":[{\"id\":\"1\",\"value\":{\"data\":1}}]}";
@@ -267,7 +271,7 @@ class SentRecordsTest {
     }
   }
 
-  /** Sends messages by one connection. */
+  /** Sends messages over a single connection. */
   private static List<String> produce(String topic, String... messages) throws Exception {
     BlockingQueue<String> answers = new LinkedBlockingQueue<>();
     WebSocket socket =

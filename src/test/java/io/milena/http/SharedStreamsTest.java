@@ -92,7 +92,7 @@ class SharedStreamsTest {
 
     @Override
     public void close() throws IOException {
-      // Not its reader, which would wait for the line that is being read.
+      // Close the body, because closing the reader would block on the line being read.
       body.close();
     }
   }
@@ -105,7 +105,8 @@ class SharedStreamsTest {
     try (Reader first = new Reader(stream)) {
       HttpClients.until(() -> first.values.size() == 100, "the first has it all");
       try (Reader second = new Reader(stream)) {
-        // Some keys of each round fall to each of four partitions; rounds until both read.
+        // Each round has keys for all four partitions. Send rounds until both members receive
+        // records.
         int[] sent = {100};
         HttpClients.until(
             () -> {
@@ -141,7 +142,7 @@ class SharedStreamsTest {
   }
 
   @Test
-  void aGroupGoesOnWhereItBeganThoughItHasReadNothing() throws Exception {
+  void groupResumesAtItsStartEvenIfItReadNothing() throws Exception {
     create("unread", 1);
     send("unread", 0, 10);
     String stream = "/stream?topics=unread&group=patient";
@@ -170,7 +171,7 @@ class SharedStreamsTest {
   }
 
   @Test
-  void aGroupReadsATopicThatIsCreatedAnewFromItsBeginning() throws Exception {
+  void groupReadsRecreatedTopicFromBeginning() throws Exception {
     create("regrouped", 1);
     send("regrouped", 0, 3);
     try (Reader reader = new Reader("/stream?topics=regrouped&group=again")) {
@@ -232,7 +233,7 @@ class SharedStreamsTest {
   }
 
   @Test
-  void aGroupReadsWhatThereIsAndEnds() throws Exception {
+  void groupReadsExistingRecordsAndEnds() throws Exception {
     create("drained", 3);
     send("drained", 0, 30);
     String stream = "/stream?topics=drained&group=nightly&from=earliest&follow=false";
@@ -247,12 +248,12 @@ class SharedStreamsTest {
   }
 
   @Test
-  void aStreamSaysWhenItsGroupIsToGiveItUp() throws Exception {
+  void streamSpecifiesItsSessionTimeout() throws Exception {
     create("watched", 1);
     String stream = "/stream?topics=watched&group=watchers&follow=false&session.timeout.ms=";
     assertThat(http.get(stream + "10000").statusCode()).isEqualTo(200);
     assertThat(http.get(stream + "1000").statusCode()).isEqualTo(400);
-    // More than the coordinator allows: the group refuses the stream, which breaks off.
+    // This exceeds the coordinator's limit, so the join is rejected and the stream is aborted.
     assertThatThrownBy(() -> http.get(stream + "70000")).isInstanceOf(IOException.class);
   }
 

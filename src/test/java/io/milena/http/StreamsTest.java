@@ -70,7 +70,7 @@ class StreamsTest {
     producer.flush();
   }
 
-  /** Lines of a stream that never ends by itself. */
+  /** Opens an unbounded stream and returns a reader of its lines. */
   private static BufferedReader open(HttpRequest.Builder request) throws Exception {
     HttpResponse<java.io.InputStream> answer = http.open(request);
     assertThat(answer.statusCode()).isEqualTo(200);
@@ -116,7 +116,7 @@ class StreamsTest {
   }
 
   @Test
-  void aStreamThatWaitsGetsWhatComes() throws Exception {
+  void waitingStreamReceivesNewRecords() throws Exception {
     create("live", 2);
     send("live", 0, 10);
     try (BufferedReader reader = open(http.request("/stream?topics=live&from=end"))) {
@@ -133,7 +133,7 @@ class StreamsTest {
   }
 
   @Test
-  void aReaderThatComesAgainGoesOnWhereItWas() throws Exception {
+  void reconnectingReaderResumesAtItsPosition() throws Exception {
     create("resume", 3);
     send("resume", 0, 200);
     List<String> got = new ArrayList<>();
@@ -180,9 +180,9 @@ class StreamsTest {
         .isEqualTo(expected(5, 9));
   }
 
-  /** Also where one partition had nothing to say: it is in the position from the first line on. */
+  /** The position includes partitions without records, starting with the first line. */
   @Test
-  void readersOfLinesAndMessagesGoOnWithTheLastPositionTheyGot() throws Exception {
+  void lineAndMessageReadersResumeFromLastPosition() throws Exception {
     create("lined", 3);
     for (int i = 0; i < 10; i++) {
       producer.send(new ProducerRecord<>("lined", 2, "k", "before")).get();
@@ -221,13 +221,13 @@ class StreamsTest {
     }
     assertThat(got).hasSize(12).containsExactlyInAnyOrderElementsOf(expected(0, 12));
     assertThat(position).matches("lined@....:0=6,1=6,2=10");
-    // Who does not ask for it gets records only.
+    // A client that does not request positions gets only records.
     assertThat(http.get("/stream?topics=lined&from=earliest&follow=false").body().lines())
         .hasSize(22)
         .noneMatch(line -> line.contains("\"position\""));
   }
 
-  /** Takes up the value of a record; the position after it. */
+  /** Adds a record's value to the list and returns the position after it. */
   private static String take(List<String> values, String json) throws Exception {
     JsonNode record = Answers.JSON.readTree(json);
     values.add(record.path("value").asText());
@@ -235,7 +235,7 @@ class StreamsTest {
   }
 
   @Test
-  void aTopicThatWasCreatedAnewIsReadFromItsBeginning() throws Exception {
+  void readsRecreatedTopicFromBeginning() throws Exception {
     create("anew", 1);
     send("anew", 0, 8);
     String stream = "/stream?topics=anew&follow=false";
@@ -248,7 +248,7 @@ class StreamsTest {
     }
     create("anew", 1);
     send("anew", 0, 4);
-    // Without the topic's id only a position past the end tells.
+    // Without the topic ID, only a position beyond the end reveals the recreation.
     assertThat(values(lines(http.get(stream + "&position=anew:0=8").body())))
         .isEqualTo(expected(0, 4));
     assertThat(values(lines(http.get(stream + "&position=anew:0=3").body())))
@@ -258,11 +258,12 @@ class StreamsTest {
         .isEqualTo(expected(0, 15));
   }
 
-  /** Whether it began with the newest records, with an offset, or where it had been. */
+  /**
+   * Applies whether the stream started at the latest records, at an offset or at a saved position.
+   */
   @ParameterizedTest
   @CsvSource({"tail,from=latest", "offset,from=2", "place,position=reborn.place.a:0=3"})
-  void anOpenStreamReadsATopicThatIsCreatedAnewFromItsBeginning(String name, String begin)
-      throws Exception {
+  void openStreamReadsRecreatedTopicFromBeginning(String name, String begin) throws Exception {
     String topic = "reborn." + name + ".a";
     create(topic, 1);
     send(topic, 0, 3);
@@ -274,7 +275,7 @@ class StreamsTest {
       try (var admin = node.admin()) {
         admin.deleteTopics(List.of(topic)).all().get();
       }
-      // What comes of another topic tells that the stream knows that the first is gone.
+      // A record from another topic shows that the stream has noticed the deletion.
       create("reborn." + name + ".b", 1);
       send("reborn." + name + ".b", 9, 10);
       assertThat(event(reader)).contains("value-9").doesNotContain(topic + "@");
@@ -288,7 +289,7 @@ class StreamsTest {
     }
   }
 
-  /** The next event that has data, with its id. */
+  /** Returns the next event that has data, including its ID. */
   private static String event(BufferedReader reader) throws Exception {
     String id = "";
     for (String line = reader.readLine(); line != null; line = reader.readLine()) {
@@ -301,7 +302,7 @@ class StreamsTest {
   }
 
   @Test
-  void aPatternTakesUpTopicsThatComeLater() throws Exception {
+  void patternMatchesTopicsCreatedLater() throws Exception {
     create("orders.eu", 1);
     send("orders.eu", 0, 1);
     try (BufferedReader reader = open(http.request("/stream?topics=orders.*&from=earliest"))) {
@@ -344,7 +345,7 @@ class StreamsTest {
     assertThat(values(lines(http.get(stream + "timestamp:1970-01-01T01:06:40Z").body())))
         .isEqualTo(expected(4, 10));
     assertThat(http.get(stream + "10").body()).isEmpty();
-    // A record's timestamp, taken for an offset.
+    // A timestamp passed as an offset by mistake.
     HttpResponse<String> refused = http.get(stream + "4000000");
     assertThat(refused.statusCode()).isEqualTo(400);
     assertThat(refused.body()).contains("timestamp:4000000").contains("1970-01-01T01:06:40Z");
@@ -371,7 +372,7 @@ class StreamsTest {
     assertThat(records.get(0).path("key").isNull()).isTrue();
     assertThat(records.get(1).path("value").path("a").asInt()).isEqualTo(1);
     assertThat(records.get(2).path("value").isNull()).isTrue();
-    // What only begins as JSON does is text.
+    // A value that only starts like JSON is text.
     assertThat(records.get(3).path("value").textValue()).isEqualTo("42 users online");
     assertThat(records.get(4).path("value").textValue()).isEqualTo("{\"a\":1}{\"a\":2}");
     assertThat(records.get(5).path("value").toString()).isEqualTo("[1,2]");
@@ -437,7 +438,7 @@ class StreamsTest {
   }
 
   @Test
-  void aStreamSaysThatItsTopicWasDeletedBeforeItEnds() throws Exception {
+  void streamReportsTopicDeletionBeforeEnding() throws Exception {
     create("gone", 1);
     send("gone", 0, 1);
     String stream = "/stream?topics=gone&from=earliest";
@@ -461,7 +462,8 @@ class StreamsTest {
   }
 
   /**
-   * A stream ends with the closing handshake, whatever the client says meanwhile: RFC 6455, 7.1.1.
+   * A stream ends with the closing handshake, whatever the client sends meanwhile (RFC 6455,
+   * 7.1.1).
    */
   @Test
   void aWebSocketWithALimitClosesAtOnce() throws Exception {
@@ -490,7 +492,7 @@ class StreamsTest {
   }
 
   @Test
-  void aReaderThatStopsReadingHoldsNothingBackAndEndsWhenItGoes() throws Exception {
+  void stalledReaderBlocksNoOtherAndEndsOnDisconnect() throws Exception {
     create("slow", 1);
     String value = "x".repeat(10_000);
     for (int i = 0; i < 3_000; i++) {
@@ -502,7 +504,7 @@ class StreamsTest {
       HttpClients.write(
           slow, "GET /stream?topics=slow&from=earliest HTTP/1.1\r\nHost: localhost\r\n\r\n");
       HttpClients.until(() -> streams() >= 1, "the stream is open");
-      // It reads nothing; others get everything.
+      // This client reads nothing, but others still get all records.
       assertThat(lines(http.get("/stream?topics=slow&from=earliest&follow=false").body()))
           .hasSize(3_000);
     }

@@ -29,7 +29,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A transaction by one request: readers of what is committed see all of it, or nothing. */
+/**
+ * Tests single-request transactions, of which {@code read_committed} consumers see everything or
+ * nothing.
+ */
 @Timeout(120)
 class TransactionsByHttpTest {
 
@@ -72,7 +75,7 @@ class TransactionsByHttpTest {
     return http.send("POST", "/transactions", "application/json", body);
   }
 
-  /** What consumers read of what is committed, once no transaction is open in the partition. */
+  /** Waits until the partition has no open transaction, and returns its committed records. */
   private static List<String> committed(String topic, int number) throws Exception {
     TopicPartition partition = new TopicPartition(topic, number);
     long end = end(partition, IsolationLevel.READ_UNCOMMITTED);
@@ -129,7 +132,7 @@ class TransactionsByHttpTest {
     assertThat(groupOffset("together")).isEqualTo(16);
   }
 
-  /** Each comes behind a record, and beside an offset, that could have been written. */
+  /** Each invalid record follows a valid record and is sent with a valid offset. */
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
@@ -141,7 +144,7 @@ class TransactionsByHttpTest {
         "404 | {\"topic\": \"none\"}                       | Topic not found: none",
         "400 | {\"topic\": \"__consumer_offsets\"}         | records[1] to topic __consumer_offsets"
       })
-  void oneRefusedRecordHasNothingWritten(int status, String record, String why) throws Exception {
+  void oneRejectedRecordPreventsAllWrites(int status, String record, String why) throws Exception {
     HttpResponse<String> answer =
         post(
             "{\"records\": [{\"topic\": \"a\", \"partition\": 0, \"value\": \"lost\"}, %s],"
@@ -163,7 +166,7 @@ class TransactionsByHttpTest {
         "source@xxxx:0=1 | | no partition source-0",
         "source | | is no position"
       })
-  void refusedOffsetsHaveNothingWritten(String position, String member, String why)
+  void rejectedOffsetsPreventAllWrites(String position, String member, String why)
       throws Exception {
     HttpResponse<String> answer =
         post(
@@ -178,7 +181,7 @@ class TransactionsByHttpTest {
     assertThat(groupOffset("x")).isEqualTo(-1);
   }
 
-  /** More than a batch takes, and more than the topic takes in one. */
+  /** The records exceed both the batch size and the topic's maximum message size. */
   @Test
   void manyRecordsOfAPartitionAreCommittedInOrder() throws Exception {
     List<String> large = new ArrayList<>();
@@ -205,7 +208,7 @@ class TransactionsByHttpTest {
   }
 
   @Test
-  void transactionsOneAfterTheOtherHaveOneTransactionalId() throws Exception {
+  void sequentialTransactionsShareTransactionalId() throws Exception {
     String one = "{\"records\": [{\"topic\": \"b\", \"value\": \"again\"}]}";
     assertThat(post(one).statusCode()).isEqualTo(200);
     Set<String> before = transactionalIds();
@@ -216,7 +219,7 @@ class TransactionsByHttpTest {
   }
 
   @Test
-  void aFencedProducerBeginsAnew() throws Exception {
+  void fencedProducerIsReinitialized() throws Exception {
     String one = "{\"records\": [{\"topic\": \"b\", \"value\": \"%s\"}]}";
     assertThat(post(one.formatted("before")).statusCode()).isEqualTo(200);
     admin.fenceProducers(transactionalIds()).all().get(60, TimeUnit.SECONDS);

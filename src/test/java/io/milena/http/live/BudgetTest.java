@@ -16,7 +16,7 @@ class BudgetTest {
 
   @ParameterizedTest
   @CsvSource({"1, 20, 0.01", "1, 300, 0.01", "3, 100, 0.03", "100, 500, 0.045"})
-  void howeverDearARoundIsViewsKeepToTheirShare(int views, long roundMs, double coresMax) {
+  void viewsStayWithinBudgetHoweverExpensiveARoundIs(int views, long roundMs, double coresMax) {
     long spent = 0;
     for (long now = 0; now < HOUR; now += budget.moved(views, roundMs * MS, now).toNanos()) {
       spent += roundMs * MS;
@@ -26,14 +26,14 @@ class BudgetTest {
   }
 
   @Test
-  void cheapViewsMoveEverySecond() {
+  void cheapViewsUpdateEverySecond() {
     for (long now = 0; now < HOUR; now += 1_000 * MS) {
       assertThat(budget.moved(1, 3 * MS, now)).isEqualTo(Duration.ofSeconds(1));
     }
   }
 
   @Test
-  void whoOpensViewsWithoutPauseIsRefusedAndStopsNoOther() {
+  void rejectsClientThatFloodsViewsWithoutBlockingOthers() {
     long spent = 0;
     for (long now = 0; now < HOUR; now += 50 * MS) {
       if (budget.mayOpen(now)) {

@@ -75,14 +75,14 @@ class SentTransactionTest {
         "{\"group\": \"\", \"position\": \"a:0=3\"}       | specify the field group",
         "{\"group\": \"g\", \"position\": \"a:0=3\", \"member\": \"m\"} | send both or neither"
       })
-  void whatCannotBeMeantIsRefused(String body, String why) {
+  void rejectsInvalidRequests(String body, String why) {
     assertThatThrownBy(() -> parse(body))
         .isInstanceOf(InputException.class)
         .hasMessageContaining(why);
   }
 
   @Test
-  void memoryIsAskedForRecordByRecord() {
+  void reservesMemoryPerRecord() {
     byte[] body =
         "{\"records\":[{\"topic\":\"a\",\"value\":\"%s\"},{\"topic\":\"a\"}]}"
             .formatted("x".repeat(1_000))

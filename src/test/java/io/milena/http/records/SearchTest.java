@@ -20,10 +20,13 @@ import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.Test;
 
-/** Pages of random logs, with any time for each, against the plain list of what is wanted. */
+/**
+ * Pages through random logs with varying time limits, and compares the result with a plain list of
+ * the matching records.
+ */
 class SearchTest {
 
-  /** With gaps of all sizes, as compaction leaves them. */
+  /** Generates records with offset gaps of all sizes, as compaction leaves them. */
   private static NavigableMap<Long, Record> records(Random random, boolean isInOrder) {
     NavigableMap<Long, Record> records = new TreeMap<>();
     long offset = 0;

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Timeout;
 class SearchersTest {
 
   @Test
-  void whoComesWhenAllPlacesAreTakenIsToldToComeAgain() {
+  void rejectsSearchWithRetriableErrorAtCapacity() {
     Searchers searchers = new Searchers();
     CompletableFuture<String> found = new CompletableFuture<>();
     List<CompletionStage<String>> admitted =

@@ -16,7 +16,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
 
-/** What a consumer reads while leaders are away and groups rebalance. */
+/** Tests what a consumer reads while leaders are unavailable and its group rebalances. */
 class ConsumerAssignmentTest {
 
   private static final TopicPartition A = new TopicPartition("orders", 0);
@@ -24,7 +24,7 @@ class ConsumerAssignmentTest {
 
   private static final Uuid ID = new Uuid(1, 1);
 
-  /** One time that it was asked where partitions begin. */
+  /** One lookup of the partitions' start offsets. */
   private record Asked(
       List<TopicPartition> partitions,
       Consumer<Map<TopicPartition, Long>> found,
@@ -43,7 +43,7 @@ class ConsumerAssignmentTest {
   }
 
   @Test
-  void aPartitionBeginsAsSoonAsItsLeaderIsThereAndOthersDoNotWaitForIt() {
+  void partitionStartsOnceItsLeaderIsAvailableWithoutBlockingOthers() {
     CompletionStage<Void> begun = assignment.assign(List.of(A, B));
     asked.getFirst().found().accept(Map.of(B, 7L));
     assertThat(assignment.readable()).isEqualTo(Map.of(B, 7L));
@@ -60,12 +60,12 @@ class ConsumerAssignmentTest {
   }
 
   @Test
-  void whatComesLateForAnEarlierAssignmentChangesNothing() {
+  void ignoresLateResultsForEarlierAssignment() {
     var _ = assignment.assign(List.of(A));
     var _ = assignment.assign(List.of(B));
     asked.get(0).found().accept(Map.of(A, 1L));
     assertThat(assignment.readable()).isEmpty();
-    // Another member may have read on in it meanwhile.
+    // Another member may have consumed from it in the meantime.
     var _ = assignment.assign(List.of(A));
     asked.get(0).found().accept(Map.of(A, 1L));
     asked.get(0).end().complete(null);
@@ -101,7 +101,7 @@ class ConsumerAssignmentTest {
   }
 
   @Test
-  void aClientMaySayWhereToReadBeforeItIsKnownWhereThePartitionBegins() {
+  void allowsSeekBeforeStartOffsetIsKnown() {
     var _ = assignment.assign(List.of(A));
     CompletableFuture<Void> changed = assignment.changed();
     assignment.seek(Map.of(A, 9L));
@@ -126,13 +126,13 @@ class ConsumerAssignmentTest {
   }
 
   @Test
-  void positionsInATopicDoNotCountForTheNextOneOfItsName() {
+  void positionsDoNotApplyToRecreatedTopic() {
     var _ = assignment.assign(List.of(A, B));
     asked.getFirst().found().accept(Map.of(A, 0L, B, 7L));
     assertThat(assignment.readable()).isEqualTo(Map.of(A, 0L, B, 7L));
     topicId = new Uuid(2, 2);
     assertThat(assignment.readable()).isEqualTo(Map.of(A, 0L, B, 0L));
-    // What was still read of the one before.
+    // A late result from the deleted topic.
     assertThat(assignment.move(A, ID, 0, 4)).isFalse();
     assertThat(assignment.move(A, topicId, 0, 1)).isTrue();
     topicId = new Uuid(3, 3);

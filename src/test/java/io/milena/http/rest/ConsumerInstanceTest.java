@@ -22,9 +22,7 @@ import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/**
- * A consumer whose group has a coordinator that does not answer, and partitions without records.
- */
+/** Tests a consumer whose group coordinator does not respond and whose partitions are empty. */
 class ConsumerInstanceTest {
 
   private static final TopicPartition PARTITION = new TopicPartition("orders", 0);
@@ -105,7 +103,7 @@ class ConsumerInstanceTest {
   }
 
   @Test
-  void aRequestBehindAnotherIsAnsweredWhenItsOwnTimeIsUp() throws Exception {
+  void queuedRequestCompletesAtItsOwnTimeout() throws Exception {
     CompletableFuture<List<Long>> first = poll(60_000, 0);
     CompletableFuture<List<Long>> second = poll(10, 0);
     CompletableFuture<List<Long>> third = poll(60_000, 0);

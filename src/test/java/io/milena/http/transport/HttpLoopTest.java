@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.pcollections.HashTreePMap;
 
-/** Real sockets; what serves them runs when a test says so. */
+/** Uses real sockets, with connection handlers that run only when the test triggers them. */
 @Timeout(60)
 class HttpLoopTest {
 
@@ -91,7 +91,7 @@ class HttpLoopTest {
   }
 
   @Test
-  void aQuarterOfTheConnectionsMayStayWithoutALogin() throws Exception {
+  void limitsUnauthenticatedConnectionsToAQuarter() throws Exception {
     ManualClock clock = new ManualClock();
     start(LONG, clock);
     for (int i = 0; i < 60; i++) {
@@ -125,7 +125,7 @@ class HttpLoopTest {
   }
 
   @Test
-  void connectionThatSaysNothingIsNotServedButClosedInTime() throws Exception {
+  void idleConnectionIsNotServedAndTimesOut() throws Exception {
     start(Duration.ofMillis(1), Clock.system());
     assertThat(connect().getInputStream().read()).isEqualTo(-1);
     assertThat(tasks).isEmpty();
